@@ -21,6 +21,7 @@ public sealed class SeedTests(ITestOutputHelper output)
         MovePlan.SeedsFrom(1).First(),
         LossPlan.SeedsFrom(1).First(),
         .. RollbackPlan.SeedsFrom(1).Take(4),
+        .. FounderPlan.SeedsFrom(1).Take(4),
         CachePlan.SeedsFrom(1).First(),
         StallPlan.SeedsFrom(1).First(),
         RangePlan.SeedsFrom(1).First(),

@@ -20,6 +20,7 @@ internal static class SimulatorCommand
         var moves = new Option<bool>("--moves") { Description = "Take only seeds in which live keys move between Raft groups." };
         var repairs = new Option<bool>("--repairs") { Description = "Take only seeds with a repair, or with a removal at a bad moment." };
         var rollbacks = new Option<bool>("--rollbacks") { Description = "Take only seeds with old copies of disks." };
+        var founders = new Option<bool>("--founders") { Description = "Take only seeds in which founders lose their directories." };
         var caches = new Option<bool>("--caches") { Description = "Take only seeds with a cache and counters on several Raft groups." };
         var stalls = new Option<bool>("--stalls") { Description = "Take only seeds with links, disks and actors that half work." };
         var order = new Option<bool>("--order") { Description = "Take only seeds that test the one order of revisions." };
@@ -57,7 +58,7 @@ internal static class SimulatorCommand
         var root = new RootCommand("Runs whole Keva clusters on one thread from one seed, with everything going wrong that may.")
         {
             seeds, first, moves, repairs, caches, ranges, order, seed, trace, threads, stopAfter, situations, planted, only, noted, note,
-            stalls, rollbacks, transactions, backups, versions, applications, operations, old, replay, awake,
+            stalls, rollbacks, founders, transactions, backups, versions, applications, operations, old, replay, awake,
         };
         root.SetAction(result =>
         {
@@ -71,6 +72,7 @@ internal static class SimulatorCommand
             all = result.GetValue(repairs) ? LossPlan.SeedsFrom(from) : all;
             all = result.GetValue(stalls) ? StallPlan.SeedsFrom(from) : all;
             all = result.GetValue(rollbacks) ? RollbackPlan.SeedsFrom(from) : all;
+            all = result.GetValue(founders) ? FounderPlan.SeedsFrom(from) : all;
             all = result.GetValue(order) ? OrderPlan.SeedsFrom(from) : all;
             all = result.GetValue(ranges) ? RangePlan.SeedsFrom(from) : all;
             all = result.GetValue(transactions) ? TransactionPlan.SeedsFrom(from) : all;
@@ -138,6 +140,7 @@ internal static class SimulatorCommand
             || seeds.All(StallPlan.OwnsSeed)
             || seeds.All(RangePlan.OwnsSeed)
             || seeds.All(RollbackPlan.OwnsSeed)
+            || seeds.All(FounderPlan.OwnsSeed)
             || seeds.All(TransactionPlan.OwnsSeed)
             || seeds.All(BackupPlan.OwnsSeed)
             || seeds.All(OrderPlan.OwnsSeed);

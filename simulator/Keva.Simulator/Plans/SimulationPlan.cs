@@ -56,6 +56,9 @@ internal sealed record SimulationPlan
     /// <summary>Null if no machine returns with an old copy of its disk.</summary>
     public RollbackPlan? Rollback { get; private init; }
 
+    /// <summary>Null if the run does not concentrate on founders that restart without their directories.</summary>
+    public FounderPlan? Founders { get; private init; }
+
     /// <summary>Null if the run does not use etcd's transactions and leases.</summary>
     public RangePlan? Ranges { get; private init; }
 
@@ -97,6 +100,7 @@ internal sealed record SimulationPlan
         plan = LossPlan.OwnsSeed(seed) ? plan.With(LossPlan.Draw(new SeededRandom(seed ^ 0x1055))) : plan;
         plan = StallPlan.OwnsSeed(seed) ? plan.With(StallPlan.Draw(seed)) : plan;
         plan = RollbackPlan.OwnsSeed(seed) ? plan.With(RollbackPlan.Of(seed)) : plan;
+        plan = FounderPlan.OwnsSeed(seed) ? plan.With(FounderPlan.Draw(new SeededRandom(seed ^ 0xf0d))) : plan;
         plan = CachePlan.OwnsSeed(seed) ? plan.With(CachePlan.Draw(new SeededRandom(seed ^ 0xcac4e))) : plan;
         plan = RangePlan.OwnsSeed(seed) ? plan.With(RangePlan.Draw(new SeededRandom(seed ^ 0xe7cd))) : plan;
         plan = OrderPlan.OwnsSeed(seed)
@@ -219,6 +223,20 @@ internal sealed record SimulationPlan
         var plan = WithHealthy(nodes: 3, int.MaxValue) with { Rollback = rollback };
         var rare = plan.Settings.Journal with { CheckpointInterval = TimeSpan.FromMinutes(5), CheckpointMaxLogBytes = 16 * 1024 * 1024 };
         return rollback.HasRareCheckpoints ? plan with { Settings = plan.Settings with { Journal = rare } } : plan;
+    }
+
+    /// <summary>A founder can rejoin only if a member's greeting arrives, so the network loses nothing.</summary>
+    public SimulationPlan With(FounderPlan founders)
+    {
+        var plan = WithHealthy(founders.Founders + founders.Joiners, int.MaxValue);
+        var expected = founders.HasSeedList ? founders.Founders : 0;
+        return plan with
+        {
+            Founders = founders,
+            Network = NetworkPlan.Lan,
+            Membership = plan.Membership with { Founders = founders.HasSeedList ? 0 : founders.Founders },
+            Settings = plan.Settings with { Membership = plan.Settings.Membership with { BootstrapExpect = expected } },
+        };
     }
 
     public SimulationPlan With(RangePlan ranges) => WithHealthy(ranges.Nodes, int.MaxValue) with { Ranges = ranges };

@@ -2,6 +2,7 @@ using Keva.Linearizability;
 using Keva.Simulator.Backups;
 using Keva.Simulator.Caches;
 using Keva.Simulator.Faults;
+using Keva.Simulator.Founders;
 using Keva.Simulator.Losses;
 using Keva.Simulator.Operations;
 using Keva.Simulator.Orders;
@@ -85,6 +86,10 @@ internal static class SeedRun
         else if (cluster.Plan.Rollback is { } rollback)
         {
             new RollbackRun(cluster, rollback, random).Run();
+        }
+        else if (cluster.Plan.Founders is { } founders)
+        {
+            new FounderRun(cluster, founders, random).Run();
         }
         else if (cluster.Plan.Cache is { } cache)
         {

@@ -26,6 +26,8 @@ internal enum Situation
     RefusedAsBusy,
     RefusedForFullDisk,
     RefusedForFullStore,
+    EmptyFounderRejoined,
+    ClaimedFounderStopped,
     CrashWhileWriting,
     UnreportedWriteRecovered,
     TornRowRefused,

@@ -20,9 +20,9 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
     {
         var plan = cluster.Plan;
 
-        // If all founders are new, they form a new cluster. So if a founder has lost its data and the cluster has other members, the
-        // operator lets it join. If all machines are founders, a majority of them still has its data, so no new cluster can be formed.
-        var mustJoin = machine.MustJoin || (machine.WasWiped && Founders < cluster.Machines.Count);
+        // If all founders have lost their data, and faults keep all other members away, the founders form a new cluster. So in runs with
+        // such faults, the operator lets a founder without data join. If all machines are founders, a majority of them still has its data.
+        var mustJoin = machine.MustJoin || (machine.WasWiped && Founders < cluster.Machines.Count && !cluster.KeepsCommandLines);
         return plan.Settings with
         {
             Identity = machine.Name,
@@ -35,6 +35,7 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
             HttpEndpoint = new HostAndPort(machine.Name, HttpPort),
             InitialMembers = mustJoin ? [] : FoundersNow(),
             JoinAddresses = mustJoin ? [.. SeedsFor(machine).Select(seed => seed.PeerAddress)] : [],
+            IsNewCluster = machine.HasNewClusterOption,
             Membership = MembershipOf(machine),
             Raft = plan.Settings.Raft with
             {

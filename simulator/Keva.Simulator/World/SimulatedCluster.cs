@@ -1,6 +1,7 @@
 using Keva.Linearizability;
 using Keva.Node.Clustering;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Gossip;
 using Keva.Node.Membership;
@@ -109,6 +110,12 @@ internal sealed class SimulatedCluster
             machine.MustJoin = true;
         }
 
+        // Most runs skip the seconds in which the founders listen for a former cluster.
+        foreach (var machine in Machines)
+        {
+            machine.HasNewClusterOption = Plan.Founders is null && (Plan.IsScripted || seed % 4 != 0);
+        }
+
         if (Plan.Age is { } age)
         {
             Age = new OldAge(this, age);
@@ -193,6 +200,9 @@ internal sealed class SimulatedCluster
 
     /// <summary>The machines that a starting node is told to join, as by one name for all pods; null for a single machine.</summary>
     public Func<IEnumerable<SimulatedMachine>>? SeedList { get; set; }
+
+    /// <summary>Whether a founder that has lost its directory starts as before, instead of with <c>--join</c>.</summary>
+    public bool KeepsCommandLines { get; set; }
 
     /// <summary>Called when a leader of group 0 appends a configuration.</summary>
     public Action<BegunChange>? ChangeBegun { get; set; }
@@ -389,9 +399,12 @@ internal sealed class SimulatedCluster
         Log($"{process} fails: {cause.Message}");
         var isRemoved = cause is NodeRemovedException;
         var isGivenUp = cause is ActorsGivenUpException;
+        var isClaimed = cause.GetBaseException() is NodeClaimedException && Machines.Any(
+            other => other.HasData && other.Identity.Current.Cluster != process.Machine.Identity.Current.Cluster);
         var wasNotified = isRemoved && process.Core.Configuration.Find(process.Id) is not null;
         Guard(() => Require(
             isGivenUp
+                || isClaimed
                 || process.Machine.HasFailedDisk
                 || process.HasFailedJournal
                 || process.Machine.Damage is not null

@@ -70,6 +70,12 @@ internal sealed class SimulatedMachine(int number, DiskPlan plan, SeededRandom r
     /// <summary>Whether the node is started to join. This is the case if it is not a founder, or if it was removed.</summary>
     public bool MustJoin { get; set; }
 
+    /// <summary>Whether the node is started with <c>--new-cluster</c>. The operator drops that option when the directory is lost.</summary>
+    public bool HasNewClusterOption { get; set; }
+
+    /// <summary>What a node without data finds in the machine's backup directory.</summary>
+    public bool HasBackupsWithKeys { get; set; }
+
     /// <summary>Whether the machine has ever lost its data.</summary>
     public bool WasWiped => wiped.Count > 0;
 
@@ -182,6 +188,7 @@ internal sealed class SimulatedMachine(int number, DiskPlan plan, SeededRandom r
         Damage = null;
         DeservedQuarantine = null;
         Configuration = null;
+        HasNewClusterOption = false;
         Identity.Wipe();
     }
 }

@@ -125,6 +125,7 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
             SpaceCheckpoints = OpenSpace,
             HasSpaceCheckpoint = Machine.HasCheckpointOf,
             SaveFile = SaveFile,
+            FindBackups = completed => completed(machine.HasBackupsWithKeys ? $"{machine.Name} has backups with keys" : null),
             History = machine.OpenHistoryFiles(),
             ActorCluster = Actors = cluster.Plan.Actors == ActorsPlan.None
                 ? null

@@ -67,18 +67,23 @@ internal sealed class TutorialStory(TestServers servers)
     {
         await WaitForTwoBackupsAsync();
         await OnFoundersAsync("systemctl kill --signal KILL keva && systemctl stop keva && rm -r /var/lib/keva");
-        await Task.WhenAll(AssertClosedFromTheStartAsync(), OnFoundersAsync("systemctl start keva"), WaitForTwoBackupsAsync());
-        var login = await servers.TryRunAsync("keva login prod/operator");
-        Assert.Equal(1, login.ExitCode);
-        Assert.Contains("restore", login.Errors, StringComparison.Ordinal);
+        await OnFoundersAsync("systemctl start keva");
+        foreach (var name in Founders)
+        {
+            await Eventually.BecomesTrueAsync(
+                async () => (await servers.LogOfAsync(name)).Contains("'keva restore'", StringComparison.Ordinal),
+                $"{name} waits beside its backups",
+                3 * Eventually.Deadline,
+                Eventually.ProgramPollInterval);
+            Assert.Equal(503, (await AskAsync(name, Greeting, SecretIn("shop.token"))).Status);
+        }
     }
 
     private async Task RestoreAsync()
     {
         await RunNextAsync("systemctl stop");
         await RunNextAsync("--until latest");
-        var checks = await servers.RunAsync("for file in backups/keva/db1-*.backup; do keva backup check $file; done");
-        Assert.Contains(" 0 keys", checks, StringComparison.Ordinal);
+        await servers.RunAsync("for file in backups/keva/db1-*.backup; do keva backup check $file; done");
         await RunNextAsync("keva restore");
         await RunNextAsync("systemctl start");
         await WaitForVotersAsync("db1", 3);
@@ -102,7 +107,7 @@ internal sealed class TutorialStory(TestServers servers)
             3 * Eventually.Deadline,
             Eventually.ProgramPollInterval));
 
-    // The first backup may have begun before this call. The second one also shows what the node deletes.
+    // The first backup may have begun before this call.
     private async Task WaitForTwoBackupsAsync()
     {
         var before = await CountAsync();

@@ -8,30 +8,44 @@ namespace Keva.Node.Fronts.Http.Connections;
 /// <summary>Tells Kestrel the addresses for which a host and a port stand.</summary>
 internal static class EndPoints
 {
-    public static async Task AddAsync(KestrelServerOptions kestrelOptions, KevaHttpOptions options, CancellationToken cancellation)
+    /// <summary>Also adds loopback, so that commands on the node's machine need no address.</summary>
+    /// <returns>The added loopback address; null if the host needs none.</returns>
+    public static async Task<OptionalEndPoint?> AddAsync(
+        KestrelServerOptions kestrelOptions, KevaHttpOptions options, CancellationToken cancellation)
     {
-        if (IPAddress.TryParse(options.Host.Trim('[', ']'), out var address))
-        {
-            kestrelOptions.Listen(address, options.Port);
-        }
-        else if (options.Port == 0)
+        var host = options.Host.Trim('[', ']');
+        var isAddress = IPAddress.TryParse(host, out var literal);
+        if (options.Port == 0 && !isAddress)
         {
             throw new IOException("a port of 0 needs an IP address, because every address would get a port of its own");
         }
-        else if (options.Host == KevaHttpOptions.AnyHost)
+
+        if (host == KevaHttpOptions.AnyHost)
         {
             kestrelOptions.ListenAnyIP(options.Port);
+            return null;
         }
-        else if (string.Equals(options.Host, "localhost", StringComparison.OrdinalIgnoreCase))
+
+        if (string.Equals(host, "localhost", StringComparison.OrdinalIgnoreCase))
         {
             kestrelOptions.ListenLocalhost(options.Port);
+            return null;
         }
-        else
+
+        var addresses = isAddress ? [literal!] : await Task.Run(() => ListeningAddresses.ForHost(host), cancellation);
+        foreach (var address in addresses)
         {
-            foreach (var resolved in await Task.Run(() => ListeningAddresses.ForHost(options.Host), cancellation))
-            {
-                kestrelOptions.Listen(resolved, options.Port);
-            }
+            kestrelOptions.Listen(address, options.Port);
         }
+
+        // A node at 127.0.0.2 must leave 127.0.0.1 to its neighbour, which may start later.
+        if (options.Port == 0 || addresses.All(IPAddress.IsLoopback) || addresses.Contains(IPAddress.Loopback))
+        {
+            return null;
+        }
+
+        var loopback = new OptionalEndPoint(IPAddress.Loopback, options.Port);
+        kestrelOptions.Listen(loopback);
+        return loopback;
     }
 }

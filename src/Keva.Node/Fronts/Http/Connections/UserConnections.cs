@@ -129,6 +129,11 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
             socket.Listen(options.Backlog);
             return ValueTask.FromResult<IConnectionListener>(new UserListener(socket, this, contexts));
         }
+        catch (SocketException) when (endpoint is OptionalEndPoint optional)
+        {
+            socket?.Dispose();
+            return ValueTask.FromResult(optional.GiveUp());
+        }
         catch (SocketException exception) when (exception.SocketErrorCode == SocketError.AddressAlreadyInUse)
         {
             socket?.Dispose();

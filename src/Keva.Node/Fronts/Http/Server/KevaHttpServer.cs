@@ -98,10 +98,11 @@ public sealed class KevaHttpServer : IAsyncDisposable
         try
         {
             ObjectDisposedException.ThrowIf(hasEnded, this);
-            await EndPoints.AddAsync(kestrelOptions, options, cancellation);
+            var loopback = await EndPoints.AddAsync(kestrelOptions, options, cancellation);
             ReserveFiles();
             await kestrel.StartAsync(application, cancellation);
-            var addresses = kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.Select(UrlOf).ToList();
+            var bound = kestrel.Features.Get<IServerAddressesFeature>()!.Addresses;
+            var addresses = bound.Where(address => address != loopback?.UnboundUrl).Select(UrlOf).ToList();
             Addresses = [.. addresses.Select(address => new Uri(address))];
             HttpLog.Listening(logger, string.Join(", ", addresses));
         }

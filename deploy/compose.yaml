@@ -11,6 +11,8 @@ x-node: &node
   environment:
     # Three nodes form the cluster together. Later, this setting has no effect.
     KEVA__MEMBERSHIP__BOOTSTRAP_EXPECT: "3"
+    # The network below. Requests to the published ports come from its gateway.
+    KEVA__SECURITY__ALLOW: 172.30.37.0/24
   # Without a limit, each node would plan with all memory of the machine.
   mem_limit: 2g
   # A node writes only to its volume. Some commands, such as 'keva import' from a pipe, also need temporary files.
@@ -46,6 +48,11 @@ services:
     command: [start, --node-identity, keva3, --keva-address, "keva3:3700", --user-address, "keva3:3800", --join, "keva1:3700,keva2:3700,keva3:3700"]
     ports: ["127.0.0.1:3802:3800"]
     volumes: ["keva3:/data"]
+
+networks:
+  default:
+    ipam:
+      config: [{ subnet: 172.30.37.0/24 }]
 
 volumes:
   keva1:

@@ -8,6 +8,11 @@ namespace Keva.Benchmarks.Hosts;
 /// </summary>
 internal sealed class HostNetwork : IDisposable
 {
+    /// <summary>
+    /// For hosts that a node must not take for its own machine. This network is reserved for examples (RFC 5737). Dial it only from a host.
+    /// </summary>
+    public const string RemotePrefix = "198.51.100";
+
     private const int ClientNumber = 254;
     private const int IdleMilliseconds = 50;
 
@@ -19,13 +24,16 @@ internal sealed class HostNetwork : IDisposable
     private readonly Stopwatch clock = Stopwatch.StartNew();
     private readonly Random random = new(1);
     private readonly Thread carrier;
+    private readonly string prefix;
     private volatile TestHost[] senders;
     private volatile bool isDisposed;
 
+    /// <param name="prefix">The first three bytes of the hosts' addresses.</param>
     /// <exception cref="BenchmarkException">This process cannot create hosts.</exception>
-    public HostNetwork()
+    public HostNetwork(string prefix = TestHost.LoopbackPrefix)
     {
-        Client = hosts[ClientNumber] = new TestHost(ClientNumber);
+        this.prefix = prefix;
+        Client = hosts[ClientNumber] = new TestHost(ClientNumber, prefix);
         senders = [Client];
         carrier = new Thread(Carry) { IsBackground = true, Name = "network of test hosts" };
         carrier.Start();
@@ -36,7 +44,7 @@ internal sealed class HostNetwork : IDisposable
 
     public TestHost Add()
     {
-        var host = new TestHost(senders.Length);
+        var host = new TestHost(senders.Length, prefix);
         lock (gate)
         {
             hosts.Add(host.Number, host);

@@ -12,15 +12,19 @@ namespace Keva.Benchmarks.Hosts;
 /// </summary>
 internal sealed class TestHost : IDisposable
 {
+    /// <summary>With a loopback address, no packet leaves the machine if a program outside the hosts dials a host by mistake.</summary>
+    public const string LoopbackPrefix = "127.77.0";
+
     private const string TunFile = "/dev/net/tun";
     private const string NamespaceOfThread = "/proc/thread-self/ns/net";
     private const int NetworkNamespace = 0x40000000; // CLONE_NEWNET
 
     private readonly SafeFileHandle space;
 
-    public TestHost(int number)
+    public TestHost(int number, string prefix = LoopbackPrefix)
     {
         Number = number;
+        Address = FormattableString.Invariant($"{prefix}.{number}");
         try
         {
             (space, Device) = InOtherNamespace(
@@ -36,8 +40,7 @@ internal sealed class TestHost : IDisposable
     /// <summary>The last byte of the address.</summary>
     public int Number { get; }
 
-    /// <summary>A loopback address, so that no packet leaves the machine if a program outside the hosts dials it by mistake.</summary>
-    public string Address => FormattableString.Invariant($"127.77.0.{Number}");
+    public string Address { get; }
 
     public SafeFileHandle Device { get; }
 

@@ -74,13 +74,14 @@ internal static class ConfigCommand
                 CliJson.Default.SettingOutputs,
                 named.Length == 0 ? ListOf(values) : string.Join("\n\n", values.Select(Describe)));
 
-            // Print the problems at the end, where the user sees them.
-            foreach (var problem in result.Problems)
+            // Print the problems at the end, where the user sees them. 'keva restart' of every release reads the exit code.
+            ConfigurationProblem[] problems = [.. result.Problems, .. AllowCheck.Run([result])];
+            foreach (var problem in problems)
             {
                 Terminal.Error(problem.ToString());
             }
 
-            return result.IsValid ? ExitCode.Ok : ExitCode.Usage;
+            return problems is [] ? ExitCode.Ok : ExitCode.Usage;
         });
         return show;
     }
@@ -100,7 +101,9 @@ internal static class ConfigCommand
     {
         var mistakes = SettingsLoader.Check(start);
         var nodes = mistakes.IsEmpty ? SettingsLoader.LoadEach(start) : [];
-        var ofFiles = CertificateCheck.Run(nodes, TimeProvider.System).Concat(BackupDirectoryCheck.Run(nodes));
+        var ofFiles = CertificateCheck.Run(nodes, TimeProvider.System)
+            .Concat(BackupDirectoryCheck.Run(nodes))
+            .Concat(AllowCheck.Run(nodes));
         string[] problems = [.. mistakes.Concat(ofFiles).Select(problem => problem.ToString())];
         string[] warnings = [.. nodes.SelectMany(node => SettingsWarnings.Find(node.Settings!)).Distinct(StringComparer.Ordinal)];
         foreach (var line in problems.Concat(warnings.Select(warning => $"warning: {warning}")))

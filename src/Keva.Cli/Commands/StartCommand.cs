@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Keva.Cli.Hosting;
+using Keva.Node.Hosting.Settings;
 using Keva.Node.Telemetry;
 
 namespace Keva.Cli.Commands;
@@ -34,6 +35,12 @@ internal static class StartCommand
         Terminal.MarksErrorsForJournal = Systemd.IsLoggingToJournal;
         if (OpenFileLimit.IsTooLow(OpenFileLimit.MinForNode) || options.Load(parsed) is not { } settings)
         {
+            return ExitCode.Usage;
+        }
+
+        if (AllowCheck.FindProblem(settings) is { } problem)
+        {
+            Terminal.Error(problem.ToString());
             return ExitCode.Usage;
         }
 

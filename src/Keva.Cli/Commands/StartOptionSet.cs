@@ -55,6 +55,13 @@ internal sealed class StartOptionSet
         Description =
             "without data, found a cluster at once, even beside backups or the members of a former cluster. Give it for one start only",
     };
+    private readonly Option<string[]> allow = new("--allow")
+    {
+        HelpName = "network",
+        Description =
+            "further networks and hosts whose nodes and applications may use this node without certificates and tokens, separated by "
+            + "commas, as in --allow 10.0.0.0/24. This machine, the members, and the hosts in --join or keva.toml need no entry",
+    };
     private readonly Option<string[]> hocon = new("--hocon")
     {
         HelpName = "file",
@@ -79,7 +86,8 @@ internal sealed class StartOptionSet
 
     public void AddTo(Command command)
     {
-        Option[] options = [configFile, identity, directory, kevaAddress, userAddress, etcdAddress, join, expect, newCluster, hocon, set];
+        Option[] options =
+            [configFile, identity, directory, kevaAddress, userAddress, etcdAddress, join, expect, allow, newCluster, hocon, set];
         foreach (var option in options)
         {
             command.Options.Add(option);
@@ -101,6 +109,9 @@ internal sealed class StartOptionSet
         return result.Settings;
     }
 
+    private string[] AllowSetting(ParseResult parsed) =>
+        parsed.GetValue(allow) is [_, ..] networks ? [$"security.allow={string.Join(',', networks)}"] : [];
+
     private StartOptions ReadGiven(ParseResult parsed) => new()
     {
         ConfigFile = parsed.GetValue(configFile),
@@ -112,7 +123,7 @@ internal sealed class StartOptionSet
         Join = parsed.GetValue(join) ?? [],
         NewCluster = parsed.GetValue(newCluster),
         Hocon = parsed.GetValue(hocon) ?? [],
-        Set = parsed.GetValue(set) ?? [],
+        Set = [.. AllowSetting(parsed), .. parsed.GetValue(set) ?? []],
         Environment = Environment.GetEnvironmentVariables()
             .Cast<DictionaryEntry>()
             .ToDictionary(entry => (string)entry.Key, entry => (string?)entry.Value ?? "", StringComparer.Ordinal),

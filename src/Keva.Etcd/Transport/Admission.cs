@@ -1,5 +1,6 @@
 using System.Net;
 using Grpc.Core;
+using Keva.Node.Base.Network;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
 using Keva.Node.Platform.Security;
@@ -47,6 +48,7 @@ internal sealed class Admission(FrontSetup node)
     /// <exception cref="RpcException">The call is refused.</exception>
     public async ValueTask AdmitAsync(Exchange exchange)
     {
+        await CheckCallerAsync(exchange);
         if (ClosedReason is { Error: not KevaError.UpgradeNeeded })
         {
             // etcd's clients use a node as soon as it accepts their connection, and they repeat no write. So wait instead of refusing.
@@ -72,6 +74,18 @@ internal sealed class Admission(FrontSetup node)
         ThrowIf(exchange.Connection?.AssignTo(exchange.Call.Meter.Caller, token is { IsAnonymous: false, Rights.MayOperate: true }));
         exchange.Call.Services = node.Services.For(token).MeteredBy(exchange.Call.Meter);
         exchange.Revoked = token.Revoked;
+    }
+
+    private async ValueTask CheckCallerAsync(Exchange exchange)
+    {
+        // No browser speaks gRPC, and some of etcd's clients send a list of endpoints as the host.
+        var host = exchange.IsGrpc ? "" : exchange.Http.Request.Host.Host;
+        if (await node.Admission.CheckAsync(CallerAddress.Of(exchange.Http.Connection.RemoteIpAddress), host) is { } refusal)
+        {
+            // etcd's own text for a missing right would hide the address and the remedy.
+            var code = refusal.Error == KevaError.Forbidden ? StatusCode.PermissionDenied : StatusCode.Unavailable;
+            throw new RpcException(new Status(code, refusal.Message));
+        }
     }
 
     private AccessToken TokenOf(Exchange exchange, Tokens tokens)

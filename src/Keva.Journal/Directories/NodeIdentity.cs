@@ -35,6 +35,9 @@ public sealed record NodeIdentity(NodeId Node, string Name, ulong Cluster, ReadO
     /// <summary>Null if the node has joined its cluster, has had other members, or has founded it at an operator's request.</summary>
     internal ImplicitFounding? ImplicitFounding { get; init; }
 
+    /// <summary>False if a release before 2.0 has ever written this identity. Those releases admit every machine.</summary>
+    internal bool IsClosedByDefault { get; init; } = true;
+
     /// <summary>Whether the node belongs to a cluster. If it does, it must never start without its journal.</summary>
     public bool IsFormed => Cluster != 0;
 

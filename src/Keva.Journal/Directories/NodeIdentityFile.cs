@@ -64,6 +64,11 @@ internal static class NodeIdentityFile
                 json.WriteEndObject();
             }
 
+            if (identity.IsClosedByDefault)
+            {
+                json.WriteBoolean("closed_by_default", value: true);
+            }
+
             json.WriteString("crc", Checksum(identity, Format));
             json.WriteEndObject();
         }
@@ -102,6 +107,7 @@ internal static class NodeIdentityFile
                 ImplicitFounding = json.TryGetProperty("implicit_founding", out var founding)
                     ? new ImplicitFounding(founding.GetProperty("claimed_by").GetString())
                     : null,
+                IsClosedByDefault = json.TryGetProperty("closed_by_default", out var closed) && closed.GetBoolean(),
                 Journal = json.TryGetProperty("journal", out var journal) && journal.GetString() is { } kind
                     ? KindOf(kind, path)
                     : JournalKind.Keva,

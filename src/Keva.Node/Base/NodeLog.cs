@@ -159,6 +159,9 @@ internal static partial class NodeLog
     [LoggerMessage(506, LogLevel.Error, "The gossip keyring could not be written: {Problem}")]
     public static partial void GossipKeyringNotSaved(ILogger logger, string problem);
 
+    [LoggerMessage(507, LogLevel.Warning, "Gossip: a seed has refused this node, which keeps trying. {Reason}")]
+    public static partial void GossipRefused(ILogger logger, string reason);
+
     [LoggerMessage(520, LogLevel.Information, "As leader, this node {Change}")]
     public static partial void MembersChanging(ILogger logger, string change);
 

@@ -189,4 +189,10 @@ public sealed record PeerHello(
 
     /// <summary>The features that the node's release supports and earlier releases lack.</summary>
     public NodeAbilities Abilities { get; init; }
+
+    /// <summary>The id of the node that a member calls. It is none in an answer, and if the caller is not a member.</summary>
+    internal NodeId Callee { get; init; }
+
+    /// <summary>Shows that the node knows a gossip key; 0 if it knows none.</summary>
+    internal UInt128 KeyProof { get; init; }
 }

@@ -28,6 +28,7 @@ internal sealed record FrontSetup(
     KevaHttpOptions Http,
     Services Services,
     AccessControl Access,
+    ClientAdmission Admission,
     UserConnections Connections,
     SharedLimit RequestBytes,
     StoreStatistics Statistics,

@@ -1,5 +1,8 @@
 using Keva.Journal.Directories;
 using Keva.Node.Configuration;
+using Keva.Node.Gossip;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Platform.Admission;
 using Keva.Node.Platform.Remoting;
 using Keva.Node.Platform.Remoting.Tcp;
 using Keva.Node.Platform.Security;
@@ -13,8 +16,13 @@ namespace Keva.Node.Hosting;
 /// node's identity. The actor system's configuration depends on the journal and the network.
 /// </summary>
 internal sealed class NodeFoundation(
-    NodeSettings settings, WorkingDirectory directory, NodeJournal journal, RemotePeerNetwork network, CertificateStore? certificates)
-    : IAsyncDisposable
+    NodeSettings settings,
+    WorkingDirectory directory,
+    NodeJournal journal,
+    RemotePeerNetwork network,
+    CertificateStore? certificates,
+    KeyringFile gossipKeys,
+    PeerAdmission admission) : IAsyncDisposable
 {
     public NodeSettings Settings => settings;
 
@@ -27,30 +35,55 @@ internal sealed class NodeFoundation(
     /// <summary>The node's certificate; null without TLS.</summary>
     public CertificateStore? Certificates => certificates;
 
+    public KeyringFile GossipKeys => gossipKeys;
+
+    public PeerAdmission Admission => admission;
+
     /// <exception cref="IOException">
     /// The working directory or a file for TLS cannot be used. The message says which one and why.
     /// </exception>
     public static NodeFoundation Open(NodeSettings settings)
     {
+        if (AllowCheck.FindProblem(settings) is { } problem)
+        {
+            throw new IOException(problem.ToString());
+        }
+
         var journal = NodeJournal.Create(settings);
         var certificates = settings.Security.Mode == TlsMode.Off ? null : new CertificateStore(settings.Security);
         var directory = WorkingDirectory.Open(
             settings.WorkingDirectory, settings.Identity, new NodeId(RandomId.Next()), journal: settings.Journal.Plugin);
+        var gossipKeys = OpenGossipKeys(settings, directory);
+        var admission = AdmissionFactory.ForPeers(settings, directory.Identity, gossipKeys);
         var network = new RemotePeerNetwork(
             settings.Identity,
             directory.Identity.Node,
-            new PeerNetworkOptions(settings.Transport),
+            new PeerNetworkOptions(settings.Transport, admission),
             certificates is null ? null : new PeerTls(certificates));
         var known = settings.AdoptsClusterName && directory.Identity.ClusterName is { } name
             ? settings with { ClusterName = name }
             : settings;
-        return new NodeFoundation(known, directory, journal, network, certificates);
+        return new NodeFoundation(known, directory, journal, network, certificates, gossipKeys, admission);
     }
 
     public async ValueTask DisposeAsync()
     {
         await network.DisposeAsync();
+        admission.Addresses.Dispose();
         certificates?.Dispose();
         directory.Dispose();
+    }
+
+    private static KeyringFile OpenGossipKeys(NodeSettings settings, WorkingDirectory directory)
+    {
+        try
+        {
+            return KeyringFile.Open(directory.DirectoryPath, settings.Gossip.EncryptKey);
+        }
+        catch
+        {
+            directory.Dispose();
+            throw;
+        }
     }
 }

@@ -6,9 +6,9 @@ using Keva.Journal.Directories;
 using Keva.Journal.Storage;
 using Keva.Node.Configuration;
 using Keva.Node.Gateway;
-using Keva.Node.Gossip;
 using Keva.Node.Gossip.Sockets;
 using Keva.Node.Hosting.Settings;
+using Keva.Node.Platform.Admission;
 using Keva.Node.Platform.Bootstrap;
 using Keva.Node.Platform.Gossip;
 using Keva.Node.Platform.Remoting;
@@ -31,20 +31,22 @@ internal sealed class NodeResources : IAsyncDisposable
 {
     private readonly NodeSettings settings;
     private readonly WorkingDirectory directory;
-    private readonly SocketGossipNetwork gossipNetwork = new();
+    private readonly SocketGossipNetwork gossipNetwork;
     private readonly RemotePeerNetwork network;
     private readonly NodeFoundation foundation;
     private readonly ICheckpointStore checkpoints;
     private readonly ConcurrentDictionary<GroupId, ICheckpointStore> spaceCheckpoints = new();
 
-    private NodeResources(NodeFoundation foundation, ICheckpointStore stored, IGossipKeys gossipKeys, ILogger logger)
+    private NodeResources(NodeFoundation foundation, ICheckpointStore stored, ILogger logger)
     {
         this.foundation = foundation;
         settings = foundation.Settings;
         directory = foundation.Directory;
         network = foundation.Network;
+        gossipNetwork = new SocketGossipNetwork { Admission = foundation.Admission };
         network.AdoptGossip = gossipNetwork.TryAdopt;
-        Inbound = new InboundPeers(logger, TimeProvider.System) { OnMembers = network.SetMembers };
+        Inbound = new InboundPeers(logger, TimeProvider.System) { OnMembers = network.SetMembers, Admission = Admission };
+        foundation.Admission.OnCallerRefused = Inbound.OnStranger;
         Views = new ClusterViewHolder(InitialView()) { Detours = () => network.Traffic.DetoursOf(settings.Identity) };
         Telemetry = new NodeTelemetry(
             TelemetrySetupFactory.Create(settings), directory, Views, network.Traffic, Inbound, TimeProvider.System, logger);
@@ -55,7 +57,7 @@ internal sealed class NodeResources : IAsyncDisposable
             checkpoints,
             Telemetry.Instrument(network),
             gossipNetwork,
-            gossipKeys,
+            foundation.GossipKeys,
             new IdentityFile(directory),
             TimeProvider.System,
             new Random(RandomNumberGenerator.GetInt32(int.MaxValue)),
@@ -85,6 +87,8 @@ internal sealed class NodeResources : IAsyncDisposable
 
     public NodePorts Ports { get; }
 
+    public AddressAdmission Admission => foundation.Admission.Addresses;
+
     /// <summary>The node's certificate; null without TLS.</summary>
     public CertificateStore? Certificates => foundation.Certificates;
 
@@ -99,8 +103,7 @@ internal sealed class NodeResources : IAsyncDisposable
         try
         {
             stored = SqliteCheckpointStore.Open(foundation.Directory.CheckpointPath);
-            resources = new NodeResources(
-                foundation, stored, KeyringFile.Open(foundation.Directory.DirectoryPath, foundation.Settings.Gossip.EncryptKey), logger);
+            resources = new NodeResources(foundation, stored, logger);
             await resources.ListenAsync(logger);
             return resources;
         }
@@ -149,7 +152,7 @@ internal sealed class NodeResources : IAsyncDisposable
 
         var open = await Task.Run(() =>
             SecurityMonitor.FindExposedAddress(network.LocalEndPoints, settings.HttpEndpoint, settings.Http.ListenEverywhere));
-        Telemetry.Observe(new SecurityMonitor(foundation.Certificates, open));
+        Telemetry.Observe(new SecurityMonitor(foundation.Certificates, open, Admission));
         var others = settings.InitialMembers.Select(member => member.PeerEndpoint).Concat(settings.JoinAddresses);
         if (await LoopbackCheck.ValidateAsync(network.LocalEndPoints, settings.PeerEndpoint, others) is { } problem)
         {

@@ -5,6 +5,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Group.Feeds;
 using Keva.Node.Hosting;
 using Keva.Node.Placement.Moves;
+using Keva.Node.Platform.Admission;
 using Keva.Node.Platform.Memory;
 using Keva.Node.Routing;
 using Keva.Node.Service.Keys;
@@ -56,6 +57,9 @@ internal sealed record ServiceSetup
 
     /// <summary>Gets a line for each deletion of a prefix or a range.</summary>
     public ILogger AccessLogger { get; init; } = NullLogger.Instance;
+
+    /// <summary>Null if the node's network has no addresses, as in the simulator.</summary>
+    public AddressAdmission? Admission { get; init; }
 
     /// <summary>Whether this node has an etcd port.</summary>
     public bool ServesEtcd { get; init; }

@@ -15,7 +15,8 @@ public sealed class BalancerTests(ITestOutputHelper output)
     [FactIfProgram("nginx")]
     public async Task Behind_nginx_with_hidden_members_a_frozen_node_and_a_rolling_restart_cost_no_lock()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick, onHosts: true);
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, settings: [.. ElectionTimeouts.Quick, "http.hosts=keva"], onHosts: true);
         var (host, outside) = (cluster.Hosts.Add(), cluster.Hosts.Add());
         var file = Path.Combine(cluster.DirectoryPath, "nginx.conf");
         var servers = string.Concat(cluster.Nodes.Select(node => $"server {node.Address}:{node.UserPort} max_fails=0; "));

@@ -79,7 +79,8 @@ internal sealed class BareHttpConnection : IDisposable
     public static byte[] SetRequest(string key, ReadOnlySpan<byte> value)
     {
         var head = string.Create(
-            CultureInfo.InvariantCulture, $"PUT {NodeClient.PathOf(key)} HTTP/1.1\r\nHost: keva\r\nContent-Length: {value.Length}\r\n\r\n");
+            CultureInfo.InvariantCulture,
+            $"PUT {NodeClient.PathOf(key)} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {value.Length}\r\n\r\n");
         var request = new byte[head.Length + value.Length];
         Encoding.ASCII.GetBytes(head, request);
         value.CopyTo(request.AsSpan(head.Length));
@@ -87,10 +88,10 @@ internal sealed class BareHttpConnection : IDisposable
     }
 
     public static byte[] GetRequest(string key, string query = "") =>
-        Encoding.ASCII.GetBytes($"GET {NodeClient.PathOf(key)}{query} HTTP/1.1\r\nHost: keva\r\n\r\n");
+        Encoding.ASCII.GetBytes($"GET {NodeClient.PathOf(key)}{query} HTTP/1.1\r\nHost: localhost\r\n\r\n");
 
     public static byte[] DeleteRequest(string key) =>
-        Encoding.ASCII.GetBytes($"DELETE {NodeClient.PathOf(key)} HTTP/1.1\r\nHost: keva\r\n\r\n");
+        Encoding.ASCII.GetBytes($"DELETE {NodeClient.PathOf(key)} HTTP/1.1\r\nHost: localhost\r\n\r\n");
 
     /// <summary>A number in a header of the last answer, in quotes or not; null if there is no such header.</summary>
     /// <param name="name">As the node writes it, with the line end before and the colon after.</param>

@@ -52,7 +52,8 @@ public sealed class HttpErrorTests(ThreeSharedNodes fixture) : IClassFixture<Thr
     public async Task A_value_of_two_gigabytes_is_refused_without_being_read()
     {
         using var connection = await BareHttpConnection.OpenAsync(Cluster.Nodes[1].UserPort);
-        await connection.SendAsync("PUT /v1/storage/key/huge HTTP/1.1\r\nHost: keva\r\nContent-Length: 2147483648\r\n\r\nonly this much");
+        await connection.SendAsync(
+            "PUT /v1/storage/key/huge HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2147483648\r\n\r\nonly this much");
         using var limit = new CancellationTokenSource(Eventually.Deadline);
         var status = await connection.ReadAnswerAsync(limit.Token);
         Assert.Equal(413, status);
@@ -65,7 +66,7 @@ public sealed class HttpErrorTests(ThreeSharedNodes fixture) : IClassFixture<Thr
     public async Task Oversized_headers_get_431()
     {
         using var connection = await BareHttpConnection.OpenAsync(Cluster.Nodes[1].UserPort);
-        await connection.SendAsync("GET /v1/cluster HTTP/1.1\r\nHost: keva\r\n");
+        await connection.SendAsync("GET /v1/cluster HTTP/1.1\r\nHost: localhost\r\n");
         await connection.SendAsync($"X-Long: {new string('x', 40_000)}\r\n\r\n");
         using var limit = new CancellationTokenSource(Eventually.Deadline);
         Assert.Equal(431, await connection.ReadAnswerAsync(limit.Token));

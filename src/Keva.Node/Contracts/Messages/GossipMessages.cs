@@ -58,6 +58,9 @@ public sealed record GossipPeersChanged(IReadOnlyList<GossipPeer> Peers)
     /// only while this node is in no cluster.
     /// </summary>
     public IReadOnlyList<string> OtherClusters { get; init; } = [];
+
+    /// <summary>Why a seed has refused this node; null if no seed has refused the last attempt.</summary>
+    internal string? Refusal { get; init; }
 }
 
 /// <summary>Sent to the gossip actor while this node is in no cluster: from now on, look for a cluster with this name.</summary>

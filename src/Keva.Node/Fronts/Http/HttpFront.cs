@@ -21,6 +21,7 @@ internal static class HttpFront
         KevaHttpOptions options,
         ServiceLayer layer,
         AccessControl access,
+        ClientAdmission admission,
         NodeTelemetry telemetry,
         Func<IBackupFiles?> backups,
         ILoggerFactory loggers)
@@ -39,7 +40,7 @@ internal static class HttpFront
             .. new HistoryEndpoint(options).Routes,
             .. new UsageEndpoint(layer.UsageSurvey, layer.FolderSurvey).Routes,
         ];
-        return new KevaHttpServer(options, services, loggers, routes, telemetry.Requests, requests, guard);
+        return new KevaHttpServer(options, services, loggers, routes, telemetry.Requests, requests, guard, new AdmissionGuard(admission));
     }
 
     private static HttpRoute[] CreateRoutes(Services services, AccessControl access, NodeTelemetry telemetry, ILogger logger)

@@ -70,6 +70,9 @@ public sealed record NodeSettings
     /// <inheritdoc cref="StartOptions.NewCluster"/>
     internal bool IsNewCluster { get; init; }
 
+    /// <summary>The hosts of all nodes in keva.toml, also if this node joins.</summary>
+    internal ImmutableArray<string> ListedHosts { get; init; } = [];
+
     public required RaftSettings Raft { get; init; }
 
     public required JournalSettings Journal { get; init; }

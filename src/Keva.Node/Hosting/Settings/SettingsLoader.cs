@@ -76,7 +76,7 @@ public static class SettingsLoader
                 .. CommandLineLayer.Read(options.Set, problems),
             ],
             problems);
-        var settings = Bind(binder, resolved);
+        var settings = Bind(binder, resolved, file);
         binder.ReportUnknown();
         if (problems.Count == 0 && settings is not null)
         {
@@ -102,7 +102,7 @@ public static class SettingsLoader
             ];
 
     /// <summary>Reads every section, so that each is checked. Returns null if it is not known which node this is.</summary>
-    private static NodeSettings? Bind(SettingsBinder binder, ResolvedNode? resolved)
+    private static NodeSettings? Bind(SettingsBinder binder, ResolvedNode? resolved, KevaTomlFile? file)
     {
         var clusterName = binder.Section("cluster").Name("name");
         var clustering = ClusteringSettings.Bind(binder.Section("cluster"));
@@ -133,6 +133,7 @@ public static class SettingsLoader
             InitialMembers = resolved.InitialMembers,
             JoinAddresses = resolved.JoinAddresses,
             IsNewCluster = resolved.IsNewCluster,
+            ListedHosts = [.. file?.Nodes.Select(node => node.Member.PeerEndpoint.Host) ?? []],
             Raft = raft,
             Journal = journal,
             SqlJournal = sqlJournal,

@@ -7,6 +7,6 @@ namespace Keva.Node.Platform.Bootstrap;
 /// own cluster. So that cluster expects one of its nodes at this node's address: it claims this node.
 /// </summary>
 /// <param name="Remote">The member's greeting.</param>
-/// <param name="Address">Where the connection came from.</param>
+/// <param name="Address">The member's own address; for a refused member, the address from which its connection came.</param>
 /// <param name="IsAdmitted">Whether this node admits that address. A claim from a refused address never stops a node that serves.</param>
 internal sealed record ClaimReceived(PeerHello Remote, string Address, bool IsAdmitted);

@@ -46,6 +46,9 @@ internal sealed class ClusterSelection(MembershipOptions options, FoundingGuard 
     public string? Hold { get; set; } =
         options.Rules.DesiredStateFile.Length > 0 ? "this node reads its desired state, and looks for backups" : null;
 
+    /// <summary>Why a seed refuses this node; null if none does. That seed may belong to a cluster, so this node founds none.</summary>
+    public string? Refusal { get; set; }
+
     /// <summary>See <see cref="ClusterSearch.AdoptedName"/>.</summary>
     public string? AdoptedName => search?.AdoptedName;
 
@@ -84,7 +87,7 @@ internal sealed class ClusterSelection(MembershipOptions options, FoundingGuard 
             return;
         }
 
-        search.Hold = Hold;
+        search.Hold = Refusal ?? Hold;
         search.OnPeers(peers, otherClusters);
         if (!search.Found.IsNone)
         {

@@ -92,6 +92,7 @@ internal sealed class NodeBootstrap(
     public void OnGossip(GossipPeersChanged message)
     {
         gossip = message;
+        selection.Refusal = message.Refusal;
         selection.OnGossip(message.Peers, connections.Connected, message.OtherClusters);
         if (selection.AdoptedName is { } name)
         {

@@ -43,6 +43,14 @@ internal sealed class GossipLog(ILogger logger, string ownName)
         }
     }
 
+    public void Refused(string? reason)
+    {
+        if (reason is not null)
+        {
+            NodeLog.GossipRefused(logger, reason);
+        }
+    }
+
     public void KeyringNotSaved(string? problem)
     {
         if (problem is not null)

@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Hosting;
 using Keva.Node.Gossip;
+using Keva.Node.Platform.Admission;
 using Keva.Serf;
 
 namespace Keva.Node.Platform.Gossip;
@@ -10,7 +11,8 @@ namespace Keva.Node.Platform.Gossip;
 /// <summary>Implements <see cref="IGossipService"/>: each call sends a message to the gossip actor and waits for the answer.</summary>
 /// <param name="actors">The node's actors. The gossip actor is registered here only after the node has loaded its data.</param>
 /// <param name="timeout">How long the actor may take to answer.</param>
-internal sealed class GossipService(IReadOnlyActorRegistry actors, TimeSpan timeout) : IGossipService
+/// <param name="admission">Learns the addresses that an operator tells the node to join.</param>
+internal sealed class GossipService(IReadOnlyActorRegistry actors, TimeSpan timeout, AddressAdmission? admission = null) : IGossipService
 {
     private const int MaxUnreadEvents = 1_024;
 
@@ -52,8 +54,11 @@ internal sealed class GossipService(IReadOnlyActorRegistry actors, TimeSpan time
         AskAsync<bool>(new ForceLeaveMember(member, prune), timeout, cancellation);
 
     public Task<GossipJoinOutcome> JoinAsync(
-        IReadOnlyList<string> addresses, bool ignoreOldEvents, CancellationToken cancellation = default) =>
-        AskAsync<GossipJoinOutcome>(new JoinAddresses(addresses, ignoreOldEvents), ClusterTimeout, cancellation);
+        IReadOnlyList<string> addresses, bool ignoreOldEvents, CancellationToken cancellation = default)
+    {
+        admission?.Invite(addresses);
+        return AskAsync<GossipJoinOutcome>(new JoinAddresses(addresses, ignoreOldEvents), ClusterTimeout, cancellation);
+    }
 
     public Task<KeyOperationResult> InstallKeyAsync(ReadOnlyMemory<byte> key, CancellationToken cancellation = default) =>
         ChangeKeysAsync(KeyringChange.Install, key, cancellation);

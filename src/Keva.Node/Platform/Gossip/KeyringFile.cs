@@ -31,6 +31,9 @@ public sealed class KeyringFile : IGossipKeys
 
     public Keyring Initial { get; }
 
+    /// <summary>The keys, with all changes since the start.</summary>
+    internal Keyring Current => latest;
+
     public NonceSource Nonces => RandomNumberGenerator.Fill;
 
     /// <param name="directory">The working directory.</param>

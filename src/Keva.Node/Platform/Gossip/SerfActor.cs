@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Keva.Node.Base.Text;
+using Keva.Node.Platform.Admission;
 using Keva.Node.Platform.Gossip;
 using Keva.Node.Remoting;
 using Keva.Serf;
@@ -34,7 +36,8 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
     private ClusterId cluster;
     private ImmutableArray<GossipPeer> peers = [];
     private ImmutableArray<string> otherClusters = [];
-    private bool otherClustersChanged;
+    private JoinFailure? refusal;
+    private bool haveSeedsChanged;
     private int malformedPeers;
     private int openSeedAttempts;
     private bool isJoining;
@@ -381,6 +384,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
                 break;
             case MemberChanged { Kind: MemberEventKind.Joined, Member: var member }:
                 setup.Statistics.ForeignSeeds.Forget(member.Address.ToString());
+                ForgetRefusalBy(member);
                 break;
             case QueryReceived { Query: var query } when queryAnswers.GetValueOrDefault(query.Name) is { } answer:
                 Self.Tell(new AnswerDue(query, answer));
@@ -396,6 +400,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
                 break;
             case JoinFinished finished when joins.Remove(finished.Join, out var attempt):
                 RecordOtherClusters(finished.Failures);
+                RecordRefusal(finished.Failures);
                 RecordForeignSeeds(finished.Failures);
                 attempt.OnFinished(finished with { Failures = [.. finished.Failures.Select(Explain)] });
                 break;
@@ -431,7 +436,31 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         if (!names.AsSpan().SequenceEqual(otherClusters.AsSpan()))
         {
             otherClusters = names;
-            otherClustersChanged = true;
+            haveSeedsChanged = true;
+        }
+    }
+
+    private void RecordRefusal(IEnumerable<JoinFailure> failures)
+    {
+        // All seeds may refuse, in any order. Choosing the same one each time keeps the log quiet.
+        var latest = failures
+            .Where(failure => PeerAdmission.IsRefusal(failure.Reason))
+            .Select(failure => failure with { Reason = PrintableText.Sanitize(failure.Reason) })
+            .MinBy(failure => failure.Reason, StringComparer.Ordinal);
+        if (latest != refusal)
+        {
+            refusal = latest;
+            haveSeedsChanged = true;
+            log.Refused(latest?.Reason);
+        }
+    }
+
+    // This node does not try a seed again once gossip knows that seed, so no later attempt would end the refusal.
+    private void ForgetRefusalBy(Member member)
+    {
+        if (member.Address.Equals(refusal?.Address))
+        {
+            RecordRefusal([]);
         }
     }
 
@@ -448,7 +477,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
     private void ReportPeers()
     {
         var waitsForSeeds = cluster.IsNone && openSeedAttempts > 0 && !isSeedWaitOver;
-        if ((serf.MembersRevision == seenRevision && !otherClustersChanged) || waitsForSeeds)
+        if ((serf.MembersRevision == seenRevision && !haveSeedsChanged) || waitsForSeeds)
         {
             return;
         }
@@ -459,11 +488,11 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         var nodes = members.Where(member => MemberTags.IsNode(member.Tags)).Select(MemberTags.Read).ToList();
         malformedPeers = nodes.Count(peer => peer is null);
         var now = nodes.OfType<GossipPeer>().ToImmutableArray();
-        if (otherClustersChanged || !now.AsSpan().SequenceEqual(peers.AsSpan()))
+        if (haveSeedsChanged || !now.AsSpan().SequenceEqual(peers.AsSpan()))
         {
             peers = now;
-            otherClustersChanged = false;
-            membership.Tell(new GossipPeersChanged(now) { OtherClusters = otherClusters });
+            haveSeedsChanged = false;
+            membership.Tell(new GossipPeersChanged(now) { OtherClusters = otherClusters, Refusal = refusal?.Reason });
         }
     }
 

@@ -1,9 +1,11 @@
 using System.Collections.Frozen;
+using System.Net;
 using Akka.Actor;
 using Keva.Node.Base.Network;
 using Keva.Node.Consensus;
 using Keva.Node.Contracts;
 using Keva.Node.Membership;
+using Keva.Node.Platform.Admission;
 using Keva.Node.Platform.Bootstrap;
 using Keva.Node.Platform.Fitness;
 using Keva.Node.Platform.Remoting;
@@ -44,12 +46,16 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
     /// <summary>Tells the network who the other members are, because only members may use relays.</summary>
     internal Action<IReadOnlyList<PeerTarget>>? OnMembers { get; set; }
 
+    /// <summary>Learns this node's cluster and its members, because members may call from any address.</summary>
+    internal AddressAdmission? Admission { get; init; }
+
     /// <summary>
     /// From now on, this node answers each peer's greeting with its own, and passes the peer's greeting on to the membership
     /// actor.
     /// </summary>
     public void Open(PeerHello own, IActorRef membershipActor)
     {
+        Admission?.Members.SetCluster(own.Cluster);
         membership = membershipActor;
         greeting = own;
     }
@@ -58,8 +64,11 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
     /// Updates what the node knows about its cluster: the Raft configuration (null if there is none), and the nodes to which this node is
     /// connected.
     /// </summary>
-    public void Know(ClusterConfiguration? configuration, IEnumerable<PeerHello> connected) =>
+    public void Know(ClusterConfiguration? configuration, IEnumerable<PeerHello> connected)
+    {
+        Admission?.SetConfiguration(configuration ?? ClusterConfiguration.Empty);
         known = new KnownPeers(configuration, connected.ToFrozenDictionary(peer => peer.Node, peer => peer.PeerAddress));
+    }
 
     /// <summary>
     /// If the peer's release is too old to read the cluster's log, returns the reason why this node must send it nothing. Otherwise returns
@@ -102,13 +111,12 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
             membership.Tell(new GreetingReceived(remote), ActorRefs.NoSender);
         }
 
-        if (!remote.Cluster.IsNone && remote.Cluster != own.Cluster)
-        {
-            membership.Tell(new ClaimReceived(remote, remote.PeerAddress, IsAdmitted: true), ActorRefs.NoSender);
-        }
-
+        ReportIfClaim(remote, remote.PeerAddress, isAdmitted: true);
         return refusal;
     }
+
+    /// <summary>This node has refused a caller whose address it does not admit.</summary>
+    internal void OnStranger(PeerHello remote, IPAddress address) => ReportIfClaim(remote, address.ToString(), isAdmitted: false);
 
     public void OnMessage(NodeId from, GroupId group, RaftMessage message)
     {
@@ -150,6 +158,14 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
         {
             Interlocked.Increment(ref rejected);
             rejections.Add(remoteEndPoint, reason);
+        }
+    }
+
+    private void ReportIfClaim(PeerHello remote, string address, bool isAdmitted)
+    {
+        if (greeting is { } own && !remote.Cluster.IsNone && remote.Cluster != own.Cluster)
+        {
+            membership.Tell(new ClaimReceived(remote, address, isAdmitted), ActorRefs.NoSender);
         }
     }
 

@@ -156,7 +156,7 @@ public sealed class PeerActor : UntypedActor, IWithTimers
         var attempt = ++attempts;
         lane.Attempt = attempt;
         lane.Remote = null;
-        lane.Connection = network.Connect(address, lane.Name, greeting, new Events(Self, lane.Name, attempt));
+        lane.Connection = network.Connect(address, lane.Name, greeting with { Callee = expected }, new Events(Self, lane.Name, attempt));
     }
 
     private void OnConnected(Connected message)

@@ -1,5 +1,6 @@
 using System.Net;
 using Keva.Node.Base.Network;
+using Keva.Node.Platform.Admission;
 using Keva.Node.Platform.Remoting.Tcp;
 using Keva.Node.Remoting;
 
@@ -7,7 +8,8 @@ namespace Keva.Node.Platform.Remoting;
 
 /// <summary>The settings of <see cref="RemotePeerNetwork"/>, and its limits for peers that have not sent their handshake yet.</summary>
 /// <param name="Settings">The section <c>transport</c> of the node's settings.</param>
-internal sealed record PeerNetworkOptions(TransportSettings Settings)
+/// <param name="Admission">Decides with which nodes this node talks.</param>
+internal sealed record PeerNetworkOptions(TransportSettings Settings, PeerAdmission Admission)
 {
     private const int MaxDefaultPending = 64;
     private const int MinDefaultPending = 4;

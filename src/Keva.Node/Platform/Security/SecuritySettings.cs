@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Keva.Node.Configuration.Layers;
+using Keva.Node.Platform.Admission;
 using Keva.Node.Service.Access;
 
 namespace Keva.Node.Security.Tls;
@@ -41,6 +42,8 @@ public sealed record SecuritySettings
     /// <summary>The tokens that a new or restored cluster gets. Each token is named after its right.</summary>
     internal ImmutableArray<(string Right, string Hash)> FirstTokens { get; init; } = [];
 
+    internal AllowList Allow { get; init; } = AllowList.Default;
+
     internal bool RequiresTokens => Tokens || BootstrapHash.Length > 0 || !FirstTokens.IsEmpty;
 
     /// <summary>Whether the node accepts and opens plain connections, TLS connections, or both.</summary>
@@ -51,6 +54,7 @@ public sealed record SecuritySettings
         Certificate = section.Text("certificate"),
         Key = section.Text("key"),
         Ca = section.Text("ca"),
+        Allow = section.Items<AllowList>("allow", AllowList.Read),
         Tokens = section.Switch("tokens"),
         BootstrapHash = section.Sha256("bootstrap-hash"),
         FirstTokens = section.NamedHashes("first-tokens", required: "admin", "backup", "metrics", "operate"),

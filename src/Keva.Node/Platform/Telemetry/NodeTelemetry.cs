@@ -316,6 +316,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         new FormerBackupsRule(),
         new OpenNodeRule(),
         new AnonymousRightsRule(),
+        new RefusedAddressesRule(),
         new CertificateExpiryRule(),
         new CertificateFileRule(),
         new BlockedLogRule(),

@@ -47,7 +47,10 @@ internal sealed class AccessControl : IAsyncDisposable
         {
             if (Tokens is not { AreRequired: true, Anonymous: { } anonymous })
             {
-                return new AnonymousMeasurements(Anonymous.Requests, [], default, []);
+                return new AnonymousMeasurements(Anonymous.Requests, [], default, [])
+                {
+                    IsUnlimited = Tokens is { AreRequired: false, AreConfirmed: true },
+                };
             }
 
             var since = anonymous.CreatedAt > startedAt ? anonymous.CreatedAt : startedAt;

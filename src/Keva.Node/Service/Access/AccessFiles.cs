@@ -28,7 +28,7 @@ internal sealed class AccessFiles : IAccessState
     public AccessFiles(string directory, ILogger logger)
     {
         this.logger = logger;
-        markPath = Path.Combine(directory, "tokens-asked");
+        markPath = MarkPathIn(directory);
         bootstrapAgainPath = Path.Combine(directory, BootstrapAgainFile);
         (areTokensRequired, TokenEndedAt) = ReadMark();
         try
@@ -49,6 +49,9 @@ internal sealed class AccessFiles : IAccessState
     public bool IsBootstrapRequested => File.Exists(bootstrapAgainPath);
 
     public static string SecretPathIn(string directory) => Path.Combine(directory, "bootstrap-secret");
+
+    /// <summary>Reads <see cref="AreTokensRequired"/> of a node that may be stopped.</summary>
+    public static bool AreTokensRequiredIn(string directory) => File.Exists(MarkPathIn(directory));
 
     public void MarkTokensRequired()
     {
@@ -137,6 +140,8 @@ internal sealed class AccessFiles : IAccessState
             return (true, long.MaxValue);
         }
     }
+
+    private static string MarkPathIn(string directory) => Path.Combine(directory, "tokens-asked");
 
     private static void Write(string path, string text)
     {

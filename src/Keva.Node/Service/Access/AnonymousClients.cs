@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Keva.Node.Base.Network;
 using Keva.Node.Platform.Security;
 
 namespace Keva.Node.Service.Access;
@@ -31,7 +32,7 @@ internal sealed class AnonymousClients(TimeProvider clock)
 
     public void Record(IPAddress address)
     {
-        address = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+        address = CallerAddress.Of(address);
         Interlocked.Increment(ref requests);
         (clients.GetValueOrDefault(address) ?? Add(address)).Record(clock.GetUtcNow());
     }

@@ -42,7 +42,7 @@ internal sealed class OperatorServices
         snapshots = new SpaceSnapshots(groups, Directory, setup.RequestTimeout + ServiceSetup.AnswerGrace, clock);
         Upgrade = upgrade;
         Members = new ClusterService(setup.NodeActor, actors, Views, MembershipTimeout, clock, setup.OnLeft);
-        Gossip = new GossipService(actors, setup.RequestTimeout);
+        Gossip = new GossipService(actors, setup.RequestTimeout, setup.Admission);
         Events = new ClusterEventService(actors.Get<HttpGatewayActor>(), setup.RequestTimeout);
         Layouts = new LayoutOperations(groups, Directory, upgrade, setup.FindUses ?? uses.RunAsync, clock) { Barrier = barrier };
         Spaces = new SpaceOperations(groups.Main, keys, Directory, clock)

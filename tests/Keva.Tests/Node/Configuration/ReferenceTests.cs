@@ -49,9 +49,11 @@ public sealed class ReferenceTests
             .SelectMany(section => section.Value.GetProperties(BindingFlags.Public | BindingFlags.Instance), (section, property) =>
                 $"{section.Key}.{KebabCase(property.Name)}")
             .Append("cluster.name")
+            .Append("http.hosts")
             .Append("membership.founders")
             .Append("membership.desired-state")
             .Append("membership.leave-on-stop")
+            .Append("security.allow")
             .Append("security.first-tokens")
             .Append("store.quotas");
         Assert.Equal(properties.Order(StringComparer.Ordinal), Defaults().Keys.Order(StringComparer.Ordinal));
@@ -148,8 +150,8 @@ public sealed class ReferenceTests
             }
         }
 
-        // The 31 settings without a range: 9 switches, 3 choices, 3 names, a key, a hash, 2 addresses, 6 paths, 6 lists.
-        Assert.Equal(Defaults().Count - 31, checkedRanges);
+        // The 33 settings without a range: 9 switches, 3 choices, 3 names, a key, a hash, 2 addresses, 6 paths, 8 lists.
+        Assert.Equal(Defaults().Count - 33, checkedRanges);
     }
 
     [Fact]

@@ -133,7 +133,7 @@ public sealed class EmbeddedNodeTests : IDisposable
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, userPort);
         var stream = client.GetStream();
-        await stream.WriteAsync("GET /v1/storage/key/long HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray());
+        await stream.WriteAsync("GET /v1/storage/key/long HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray());
         await stream.ReadExactlyAsync(new byte[1]);
         var stop = host.StopAsync();
         using var answer = new MemoryStream();

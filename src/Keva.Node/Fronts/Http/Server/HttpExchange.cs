@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Keva.Node.Base.Network;
 using Keva.Node.Contracts;
 using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Fronts.Http.Connections;
@@ -99,12 +100,10 @@ public sealed class HttpExchange
     internal MemberView? Leader => spaceLeader ?? Store.View.LeaderMember;
 
     /// <summary>The client's IP address; <see cref="IPAddress.None"/> if it is not known.</summary>
-    internal IPAddress ClientAddress => features.Get<IHttpConnectionFeature>()?.RemoteIpAddress switch
-    {
-        null => IPAddress.None,
-        { IsIPv4MappedToIPv6: true } address => address.MapToIPv4(),
-        { } address => address,
-    };
+    internal IPAddress ClientAddress => CallerAddress.Of(features.Get<IHttpConnectionFeature>()?.RemoteIpAddress);
+
+    /// <summary>The header <c>Host</c> with which <see cref="AdmissionGuard"/> has last admitted this connection.</summary>
+    internal string? AdmittedHost { get; set; }
 
     /// <summary>
     /// The request's access token. A request without a token gets the shared anonymous token. Null if the request needs no token.

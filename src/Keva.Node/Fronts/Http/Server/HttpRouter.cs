@@ -15,8 +15,12 @@ namespace Keva.Node.Fronts.Http.Server;
 /// <summary>Finds the handler for the raw path of a request. The router tries the route for single keys first.</summary>
 internal sealed class HttpRouter
 {
+    public const string LivePath = "/health/live";
+    public const string ReadyPath = "/health/ready";
+
     private readonly Services services;
     private readonly AccessGuard? guard;
+    private readonly AdmissionGuard? admission;
     private readonly ClusterGuard cluster;
     private readonly StorageEndpoint storage;
     private readonly MemberOrigins members;
@@ -26,10 +30,18 @@ internal sealed class HttpRouter
     private readonly SortedDictionary<string, string> listed = new(StringComparer.Ordinal);
 
     /// <param name="guard">Decides who may send which request; null to allow all requests.</param>
-    public HttpRouter(KevaHttpOptions options, Services services, IEnumerable<HttpRoute> more, ILogger logger, AccessGuard? guard = null)
+    /// <param name="admission">Decides who may use the port; null to admit everybody.</param>
+    public HttpRouter(
+        KevaHttpOptions options,
+        Services services,
+        IEnumerable<HttpRoute> more,
+        ILogger logger,
+        AccessGuard? guard = null,
+        AdmissionGuard? admission = null)
     {
         this.services = services;
         this.guard = guard;
+        this.admission = admission;
         var service = services.Keys;
         storage = new StorageEndpoint(options, new KeyLongPoll(services.Clock));
         cluster = new ClusterGuard(service);
@@ -54,8 +66,8 @@ internal sealed class HttpRouter
             new(WritesEndpoint.Path, RouteAccess.Keys, ("POST", new WritesEndpoint(options).HandleAsync)),
             new("/v1/cluster", RouteAccess.Clients, ("GET", described.HandleAsync)),
             new("/v1/cluster/ids", RouteAccess.Clients, ("GET", described.HandleIdsAsync)),
-            new("/health/live", RouteAccess.Anyone, ("GET", HealthEndpoint.HandleLiveAsync)),
-            new("/health/ready", RouteAccess.Anyone, ("GET", health.HandleReadyAsync)),
+            new(LivePath, RouteAccess.Anyone, ("GET", HealthEndpoint.HandleLiveAsync)),
+            new(ReadyPath, RouteAccess.Anyone, ("GET", health.HandleReadyAsync)),
             new OpenApiEndpoint().Route,
         ];
         HttpRoute[] given = [.. own, .. more];
@@ -77,7 +89,24 @@ internal sealed class HttpRouter
     /// </summary>
     public IEnumerable<(string Path, string Allow)> ServedRoutes => WithKeys(routes.Dictionary.Values);
 
-    public ValueTask DispatchAsync(HttpExchange exchange) =>
+    public ValueTask DispatchAsync(HttpExchange exchange) => admission is null || admission.AcceptsAtOnce(exchange)
+        ? DispatchAdmittedAsync(exchange)
+        : AdmitAndDispatchAsync(admission, exchange);
+
+    private async ValueTask AdmitAndDispatchAsync(AdmissionGuard admission, HttpExchange exchange)
+    {
+        if (await admission.CheckAsync(exchange) is { } refusal)
+        {
+            // A stranger must not hold one of the node's connections.
+            exchange.CloseAfterAnswer();
+            await exchange.SendErrorAsync(refusal);
+            return;
+        }
+
+        await DispatchAdmittedAsync(exchange);
+    }
+
+    private ValueTask DispatchAdmittedAsync(HttpExchange exchange) =>
         cluster.AcceptsAtOnce(exchange) ? RouteAsync(exchange) : CheckClusterAndRouteAsync(exchange);
 
     private async ValueTask CheckClusterAndRouteAsync(HttpExchange exchange)

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Keva.Node.Configuration;
 using Keva.Node.Configuration.Layers;
 
 namespace Keva.Node.Gateway;
@@ -28,6 +30,9 @@ public sealed record HttpSettings
     /// <summary>Whether the node listens for users on all addresses of the machine, and not only on its own address.</summary>
     public required bool ListenEverywhere { get; init; }
 
+    /// <summary>Further names by which clients without a token may call the node.</summary>
+    internal ImmutableArray<string> Hosts { get; init; } = [];
+
     internal static HttpSettings Bind(SettingsSection section) => new()
     {
         RequestTimeout = section.Duration("request-timeout", "10ms", "10m"),
@@ -36,5 +41,14 @@ public sealed record HttpSettings
         MaxConnections = (int)section.Count("max-connections", 1, 1_000_000),
         ForwardWrites = section.Switch("forward-writes"),
         ListenEverywhere = section.Switch("listen-everywhere"),
+        Hosts = section.Items<ImmutableArray<string>>("hosts", ReadHosts),
     };
+
+    private static ImmutableArray<string> ReadHosts(IReadOnlyList<string> items, out string? problem)
+    {
+        problem = items.All(host => HostAndPort.ProblemWithHost(host) is null)
+            ? null
+            : "must be host names without ports, with commas between them, such as keva.example.com,keva";
+        return [.. items];
+    }
 }

@@ -40,6 +40,7 @@ public sealed class KevaHttpServer : IAsyncDisposable
     /// <param name="metrics">Receives the metrics of requests; null for no metrics.</param>
     /// <param name="requests">Counts the requests in progress, so that other classes can tell whether the load is low.</param>
     /// <param name="guard">Decides who may send which request; null to allow all requests.</param>
+    /// <param name="admission">Decides who may use the port; null to admit everybody.</param>
     /// <exception cref="ArgumentException">A setting is out of range, or two routes have the same path.</exception>
     internal KevaHttpServer(
         KevaHttpOptions options,
@@ -48,7 +49,8 @@ public sealed class KevaHttpServer : IAsyncDisposable
         IEnumerable<HttpRoute>? moreRoutes = null,
         RequestMetrics? metrics = null,
         RequestsUnderWay? requests = null,
-        AccessGuard? guard = null)
+        AccessGuard? guard = null,
+        AdmissionGuard? admission = null)
     {
         options.Validate();
         this.options = options;
@@ -61,7 +63,7 @@ public sealed class KevaHttpServer : IAsyncDisposable
             : null;
         kestrelOptions = CreateKestrelOptions(options, tls);
         kestrel = new KestrelServer(Options.Create(kestrelOptions), connections, loggerFactory);
-        var router = new HttpRouter(options, services, moreRoutes ?? [], logger, guard);
+        var router = new HttpRouter(options, services, moreRoutes ?? [], logger, guard, admission);
         ServedRoutes = [.. router.ServedRoutes];
         locks = services.LockRequests;
         var maxQueuedBytes = options.Settings.MaxQueuedBytes;

@@ -1,5 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using Keva.Node.Base.Network;
+using Keva.Node.Platform.Admission;
 using Keva.Node.Platform.Gossip.Sockets;
 using Keva.Node.Platform.Remoting.Tcp;
 
@@ -27,6 +29,9 @@ public sealed class SocketGossipNetwork(GossipNetworkOptions? options = null) : 
     public IPEndPoint Advertised => advertised ?? throw new InvalidOperationException("the gossip has no address before it is bound");
 
     public long Dropped => Interlocked.Read(ref dropped);
+
+    /// <summary>Decides whose datagrams reach the gossip. The port's listener decides the same for streams.</summary>
+    internal PeerAdmission? Admission { get; init; }
 
     /// <summary>Binds UDP on the addresses on which the node listens for streams. Call this only once.</summary>
     /// <exception cref="IOException">An address is already in use for datagrams.</exception>
@@ -120,7 +125,16 @@ public sealed class SocketGossipNetwork(GossipNetworkOptions? options = null) : 
         return false;
     }
 
-    private void OnDatagram(IPEndPoint from, ReadOnlyMemory<byte> datagram) => inbound?.OnDatagram(from, datagram);
+    private void OnDatagram(IPEndPoint from, ReadOnlyMemory<byte> datagram)
+    {
+        if (Admission?.AdmitsDatagram(CallerAddress.Of(from.Address)) == false)
+        {
+            Interlocked.Increment(ref dropped);
+            return;
+        }
+
+        inbound?.OnDatagram(from, datagram);
+    }
 
     private bool TryRun(
         SocketStream stream,

@@ -41,6 +41,9 @@ internal static class GreetingCodec
             LaneId = purpose.LaneId,
             RelayId = purpose.Relay.Value,
             TargetId = purpose.Target.Value,
+            CalleeId = hello.Callee.Value,
+            KeyProofLow = (ulong)(hello.KeyProof & ulong.MaxValue),
+            KeyProofHigh = (ulong)(hello.KeyProof >> 64),
         };
         if (hello.FirstConfiguration is { } configuration)
         {
@@ -117,6 +120,8 @@ internal static class GreetingCodec
             // A later release may have more TLS modes. Treat them as Required, because they are at least as strict.
             Tls = (TlsMode)Math.Min(wire.Tls, (uint)TlsMode.Required),
             Abilities = (NodeAbilities)wire.Abilities,
+            Callee = new NodeId(wire.CalleeId),
+            KeyProof = new UInt128(wire.KeyProofHigh, wire.KeyProofLow),
         };
         return true;
     }

@@ -6,6 +6,7 @@ using Keva.Node.Platform.Remoting.Codec;
 using Keva.Node.Platform.Remoting.Framing;
 using Keva.Node.Platform.Remoting.Links;
 using Keva.Node.Remoting;
+using Keva.Serf.Wire;
 
 namespace Keva.Node.Platform.Remoting.Tcp;
 
@@ -176,10 +177,7 @@ internal sealed class InboundConnection
             if (adoptGossip is not null && !channel.IsSecured
                 && await reader.PeekAsync(deadline) is { } first && FirstByte.Classify(first) == ConnectionKind.Gossip)
             {
-                // If gossip does not take over the connection, there is no need to notify the peer: gossip retries, and counts the messages
-                // that it drops.
-                isAdopted = adoptGossip(socket, reader.TakeBuffered());
-                return default;
+                return await HandOverToGossipAsync(adoptGossip, channel, reader, deadline);
             }
 
             var (preface, prefaceProblem) = await reader.ReadPrefaceAsync(deadline);
@@ -207,6 +205,23 @@ internal sealed class InboundConnection
         {
             return new HandshakeResult(TimeoutReason);
         }
+    }
+
+    private async Task<HandshakeResult> HandOverToGossipAsync(
+        Func<Socket, ReadOnlyMemory<byte>, bool> adopt, PeerChannel channel, FrameReader reader, CancellationToken deadline)
+    {
+        if (await options.Admission.CheckGossipAsync(CallerAddress.Of(socket)) is { } refusal)
+        {
+            await channel.Input.WriteAsync(StreamRefusal.Encode(refusal), deadline);
+            await channel.ShutdownSendAsync();
+            await reader.DiscardAsync(deadline);
+            return new HandshakeResult(refusal);
+        }
+
+        // If gossip does not take over the connection, there is no need to notify the peer: gossip retries, and counts the messages that it
+        // drops.
+        isAdopted = adopt(socket, reader.TakeBuffered());
+        return default;
     }
 
     /// <summary>
@@ -250,6 +265,12 @@ internal sealed class InboundConnection
             return new HandshakeResult(another);
         }
 
+        // This check comes first, because the other reasons for a refusal name ids, by which a stranger could pose as a member.
+        if (await options.Admission.CheckCallerAsync(remote, CallerAddress.Of(socket), channel.IsSecured) is { } stranger)
+        {
+            return new HandshakeResult(stranger);
+        }
+
         if (inbound.Accept(remote, out var answer) is { } refusal)
         {
             return new HandshakeResult(refusal);
@@ -260,6 +281,7 @@ internal sealed class InboundConnection
             return new HandshakeResult($"too many connections: the limit is {options.MaxConnections}");
         }
 
+        answer = options.Admission.AddCredentials(answer);
         batch.Append(FrameHeader.HandshakeVersion, FrameType.Greeting, GreetingCodec.Encode(answer, lane));
         return new HandshakeResult(remote, version, lane, Rejection: null) { Purpose = purpose };
     }

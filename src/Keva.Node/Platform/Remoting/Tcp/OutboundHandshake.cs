@@ -50,11 +50,13 @@ internal static class OutboundHandshake
                 throw new HandshakeException($"{address} is not trusted: {problem}");
             }
 
-            await SendAsync(channel, GreetingCodec.Encode(greeting, lane, purpose), deadline.Token);
+            await SendAsync(channel, GreetingCodec.Encode(options.Admission.AddCredentials(greeting), lane, purpose), deadline.Token);
             var (version, remote) = await ReadAnswerAsync(reader, address, options, deadline.Token);
-            return channel.ValidateName(remote.Name) is { } another
-                ? throw new HandshakeException($"{address} is not trusted: {another}")
-                : new EstablishedSocket(channel, reader, version, remote) { Purpose = purpose };
+            var distrust = channel.ValidateName(remote.Name)
+                ?? await options.Admission.CheckAnswerAsync(remote, CallerAddress.Of(socket), channel.IsSecured);
+            return distrust is null
+                ? new EstablishedSocket(channel, reader, version, remote) { Purpose = purpose }
+                : throw new HandshakeException($"{address} is not trusted: {distrust}");
         }
         catch (Exception exception)
         {

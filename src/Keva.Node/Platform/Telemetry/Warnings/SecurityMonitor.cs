@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Keva.Node.Base.Network;
 using Keva.Node.Configuration;
+using Keva.Node.Platform.Admission;
 using Keva.Node.Platform.Security;
 using Keva.Node.Security.Tls;
 
@@ -10,7 +11,7 @@ namespace Keva.Node.Platform.Telemetry.Warnings;
 /// <summary>Reports the state of the node's TLS to the rules for warnings.</summary>
 /// <param name="certificates">The node's certificate; null without TLS.</param>
 /// <param name="exposedAddress">An address at which other machines reach the node; null if there is none.</param>
-internal sealed class SecurityMonitor(CertificateStore? certificates, string? exposedAddress)
+internal sealed class SecurityMonitor(CertificateStore? certificates, string? exposedAddress, AddressAdmission admission)
 {
     private readonly TlsMode mode = certificates?.Mode ?? TlsMode.Off;
 
@@ -23,7 +24,11 @@ internal sealed class SecurityMonitor(CertificateStore? certificates, string? ex
                 mode.AcceptsPlaintext() ? exposedAddress : null,
                 mode is TlsMode.Accept or TlsMode.Send,
                 current is null ? null : (current.NotBefore, current.NotAfter),
-                certificates?.Problem);
+                certificates?.Problem)
+            {
+                SecuredAddress = mode.AcceptsPlaintext() ? null : exposedAddress,
+                Refused = admission.Refused,
+            };
         }
     }
 

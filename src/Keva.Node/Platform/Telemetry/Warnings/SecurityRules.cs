@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using Keva.Node.Base.Text;
 using Keva.Node.Platform.Security;
 using Keva.Node.Telemetry.Warnings;
@@ -15,15 +16,47 @@ namespace Keva.Node.Platform.Telemetry.Warnings;
 /// Why the certificate files that are on the disk now cannot be used; null if they are valid and the node uses them.
 /// </param>
 internal sealed record SecurityMeasurements(
-    string? ExposedAddress, bool IsInTransition, (DateTime Begins, DateTime Ends)? Certificate, string? CertificateProblem);
+    string? ExposedAddress, bool IsInTransition, (DateTime Begins, DateTime Ends)? Certificate, string? CertificateProblem)
+{
+    /// <summary>An address at which other machines reach the node only with TLS; null if there is none.</summary>
+    public string? SecuredAddress { get; init; }
+
+    /// <inheritdoc cref="Admission.AddressAdmission.Refused"/>
+    public IReadOnlyList<IPAddress> Refused { get; init; } = [];
+}
 
 /// <summary>
-/// Says which warnings are about missing TLS or missing tokens. Operators choose how to protect a cluster, so a cluster counts as healthy
-/// even with such a warning.
+/// Says which warnings are about missing TLS, missing tokens or refused strangers. Operators choose how to protect a cluster, so a cluster
+/// counts as healthy even with such a warning.
 /// </summary>
 internal static class UnsecuredWarnings
 {
-    public static bool Contains(string code) => code is OpenNodeRule.OpenNode or AnonymousRightsRule.AnonymousRights;
+    public static bool Contains(string code) =>
+        code is OpenNodeRule.OpenNode or AnonymousRightsRule.AnonymousRights or RefusedAddressesRule.RefusedAddresses;
+}
+
+/// <summary>Names the addresses that the node has refused lately. One of them may be an application or a node that should get in.</summary>
+internal sealed class RefusedAddressesRule : IWarningRule
+{
+    public const string RefusedAddresses = "refused_addresses";
+
+    private const int MaxShown = 10;
+
+    public string Code => RefusedAddresses;
+
+    public Finding? Evaluate(NodeMeasurements measurements)
+    {
+        if (measurements.Security?.Refused is not [var latest, ..] refused)
+        {
+            return null;
+        }
+
+        var others = refused.Count - MaxShown;
+        var rest = others > 0 ? $" and {CountText.Of(others, "other address", "other addresses")}" : "";
+        return new Finding(
+            $"This node has refused {string.Join(", ", refused.Take(MaxShown))}{rest} in the last minutes.",
+            $"To admit a machine or a network, start all nodes with it in --allow (the setting security.allow), as in --allow {latest}.");
+    }
 }
 
 /// <summary>
@@ -68,7 +101,7 @@ internal sealed class AnonymousRightsRule : IWarningRule
     private static string TextOf(DateTimeOffset time) => time.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 }
 
-/// <summary>Warns if other machines can reach the node without TLS.</summary>
+/// <summary>Warns if other machines can reach the node, and only their addresses protect it.</summary>
 internal sealed class OpenNodeRule : IWarningRule
 {
     public const string OpenNode = "open_node";
@@ -82,10 +115,12 @@ internal sealed class OpenNodeRule : IWarningRule
             "keva cluster status says when all nodes are ready for the next step to TLS. "
             + "In the last step, remove security.transition from the settings."),
         { ExposedAddress: { } address } => new Finding(
-            $"This node is open at {address}: "
-            + "without TLS, anybody who reaches it can read and change all data, and anybody on the network can read the traffic.",
-            "keva cert create makes certificates, and a running cluster can change to TLS without downtime. "
-            + "Until then, let only nodes and trusted clients reach its ports."),
+            $"This node has no TLS at {address}: "
+            + "anybody on the network can read the traffic, and every admitted machine can read and change all data.",
+            "keva cert create makes certificates, and a running cluster can change to TLS without downtime."),
+        { SecuredAddress: { } address } when measurements.Anonymous is { IsUnlimited: true } => new Finding(
+            $"This node asks for no token at {address}: every admitted machine can read and change all data.",
+            "keva token create makes the first token, and a running cluster can change to tokens without downtime."),
         _ => null,
     };
 }

@@ -119,6 +119,22 @@ public sealed class ClusterSelectionTests
         Assert.Contains("10.0.0.9", nodes[claimed].Entry.Obstacle, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Nodes_that_a_seed_refuses_say_so_and_found_no_cluster_of_their_own()
+    {
+        var nodes = new[] { "b", "c", "d" }.Select(name => new Joiner(name)).ToArray();
+        foreach (var node in nodes)
+        {
+            node.Entry.Refusal = "'a' does not admit this node";
+            node.Sees(nodes);
+        }
+
+        Joiner.AllMeet(nodes);
+
+        Assert.All(nodes, node => Assert.Null(node.Entry.Decision));
+        Assert.All(nodes, node => Assert.Equal(node.Entry.Refusal, node.Entry.Obstacle));
+    }
+
     private sealed class Joiner
     {
         private readonly string name;

@@ -6,6 +6,7 @@ using Keva.Node.Hosting;
 using Keva.Node.Platform.Remoting;
 using Keva.Node.Remoting;
 using Keva.Raft.Membership;
+using Keva.Tests.Node.Platform.Admission;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Keva.Tests.Node.Platform.Remoting;
@@ -30,7 +31,8 @@ internal sealed class TestNetwork(PeerNetworkOptions? options = null) : IPeerNet
     public NodeSettings Settings { get; init; } = Defaults;
 
     /// <summary>Returns the default options with other settings.</summary>
-    public static PeerNetworkOptions OptionsWith(Func<TransportSettings, TransportSettings> change) => new(change(Defaults.Transport));
+    public static PeerNetworkOptions OptionsWith(Func<TransportSettings, TransportSettings> change) =>
+        new(change(Defaults.Transport), new TestAdmission().Peers);
 
     /// <summary>Null until first use.</summary>
     public ActorSystem? Actors => actors?.Actors;
@@ -65,7 +67,7 @@ internal sealed class TestNetwork(PeerNetworkOptions? options = null) : IPeerNet
     }
 
     private RemotePeerNetwork NetworkOf(RaftMember member) =>
-        network ??= new RemotePeerNetwork(member.Name, member.Id, options ?? new PeerNetworkOptions(Defaults.Transport))
+        network ??= new RemotePeerNetwork(member.Name, member.Id, options ?? OptionsWith(transport => transport))
         {
             AdoptGossip = Gossip is null ? null : Gossip.TryAdopt,
         };

@@ -39,11 +39,25 @@ public sealed class SecurityRuleTests
         var rule = new OpenNodeRule();
         var open = new SecurityMeasurements("10.0.0.1:3700", IsInTransition: false, Certificate: null, CertificateProblem: null);
 
-        Assert.Contains("open at 10.0.0.1:3700", rule.Evaluate(With(open))!.Text, StringComparison.Ordinal);
+        Assert.Contains("no TLS at 10.0.0.1:3700", rule.Evaluate(With(open))!.Text, StringComparison.Ordinal);
         Assert.Contains(
             "still accepts connections without TLS", rule.Evaluate(With(open with { IsInTransition = true }))!.Text,
             StringComparison.Ordinal);
         Assert.Null(rule.Evaluate(With(open with { ExposedAddress = null })));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_reachable_node_with_TLS_warns_until_its_cluster_has_tokens(bool lacksTokens)
+    {
+        var secured = new SecurityMeasurements(ExposedAddress: null, IsInTransition: false, Certificate: null, CertificateProblem: null)
+        {
+            SecuredAddress = "10.0.0.1:3700",
+        };
+        var anonymous = new AnonymousMeasurements(Requests: 0, [], Since: default, []) { IsUnlimited = lacksTokens };
+
+        Assert.Equal(lacksTokens, new OpenNodeRule().Evaluate(With(secured) with { Anonymous = anonymous }) is not null);
     }
 
     [Fact]

@@ -39,6 +39,7 @@ public sealed class WarningRuleTests
         new DamagedCheckpointRule(), new MailboxRule(1_000), new LaggingPeerRule(1_000),
         new MissingMemberRule(), new QuorumRule(), new LeaderRule(), new IsolationRule(), new OpenNodeRule(), new AnonymousRightsRule(),
         new CertificateExpiryRule(), new CertificateFileRule(), new ClockJumpRule(), new ClockSkewRule(), new PauseRule(),
+        new RefusedAddressesRule(),
         new OtherClusterRule(), new BlockedRoundsRule(), new DesiredStateRule(), new FormerBackupsRule(),
     ];
 

@@ -7,6 +7,7 @@ using Keva.Node.Platform.Remoting.Tcp;
 using Keva.Node.Platform.Security;
 using Keva.Node.Remoting;
 using Keva.Raft;
+using Keva.Tests.Node.Platform.Admission;
 using Keva.Tests.Node.Platform.Security;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -22,7 +23,7 @@ internal sealed class LinkedNode : IAsyncDisposable
         var name = $"host{id}";
         folder.Issue(name);
         var settings = SettingsLoader.Load(new StartOptions { Set = folder.SettingsOf(name) }).Settings!;
-        Options = new PeerNetworkOptions(settings.Transport with { HandshakeTimeout = TimeSpan.FromMinutes(1) });
+        Options = new PeerNetworkOptions(settings.Transport with { HandshakeTimeout = TimeSpan.FromMinutes(1) }, new TestAdmission().Peers);
         Certificates = new CertificateStore(settings.Security);
         Hello = new PeerHello("keva", new ClusterId(1), new NodeId(id), name, "", "", "", null)
         {

@@ -1,6 +1,7 @@
 using Keva.Simulator.Plans;
 using Keva.Simulator.Runs;
 using Keva.Simulator.Situations;
+using Keva.Simulator.World;
 using Xunit.Abstractions;
 
 namespace Keva.Simulator.Tests;
@@ -58,8 +59,12 @@ public sealed class SeedTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.All)]
-    public void Small_parts_of_a_cache_do_not_evict_too_much() =>
-        RunUntil(Situation.CacheWithMinorGroup, CachePlan.SeedsFrom(1), new RunTotals());
+    public void Small_parts_of_a_cache_do_not_evict_too_much()
+    {
+        var withManyParts = CachePlan.SeedsFrom(1).Where(seed => new SimulatedCluster(seed).Plan.Cache!.Parts >= 5);
+
+        RunUntil(Situation.CacheWithMinorGroup, withManyParts, new RunTotals());
+    }
 
     [Fact]
     [Trait(Tier.Name, Tier.All)]

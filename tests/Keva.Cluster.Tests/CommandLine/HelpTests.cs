@@ -59,11 +59,13 @@ public sealed class HelpTests
         var program = KevaCommands.Create();
         var start = program.Subcommands.Single(command => command.Name == "start");
 
-        Assert.All(start.Options.Where(option => !option.Hidden).Select(option => option.Name), name =>
+        Assert.All(start.Options.Where(option => !option.Hidden), option =>
         {
+            var name = option.Name;
+            string[] arguments = option.ValueType == typeof(bool) ? [name] : [name, "1"];
             Assert.Contains(name, HelpText.Format(start, width: 120), StringComparison.Ordinal);
             Assert.DoesNotContain(name, HelpText.Format(program, width: 120), StringComparison.Ordinal);
-            Assert.Null(CommandRunner.Validate(CommandRunner.Parse(program, [name, "1"])));
+            Assert.Null(CommandRunner.Validate(CommandRunner.Parse(program, arguments)));
         });
         Assert.Contains("'keva start --help'", UsageError.Describe(CommandRunner.Parse(program, ["--set"]), ""), StringComparison.Ordinal);
     }

@@ -124,6 +124,7 @@ internal sealed class StartOptionSet
         NewCluster = parsed.GetValue(newCluster),
         Hocon = parsed.GetValue(hocon) ?? [],
         Set = [.. AllowSetting(parsed), .. parsed.GetValue(set) ?? []],
+        BacksUpByDefault = true,
         Environment = Environment.GetEnvironmentVariables()
             .Cast<DictionaryEntry>()
             .ToDictionary(entry => (string)entry.Key, entry => (string?)entry.Value ?? "", StringComparer.Ordinal),

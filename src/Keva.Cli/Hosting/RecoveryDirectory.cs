@@ -8,6 +8,7 @@ using Keva.Node.Hosting;
 using Keva.Node.Offline;
 using Keva.Node.Recovery.Moments;
 using Keva.Node.Recovery.Repairs.Offline;
+using Keva.Node.Recovery.Scheduled;
 using Keva.Node.Recovery.Unattended;
 using Keva.Node.Remoting;
 
@@ -89,6 +90,7 @@ internal sealed class RecoveryDirectory(NodeSettings settings) : IRecoveryDirect
         }
 
         DirectorySync.Flush(Path.GetDirectoryName(path)!);
+        CarryBackupsOver(aside);
         if (hasData)
         {
             File.Delete(Path.Combine(aside, StepName));
@@ -97,6 +99,18 @@ internal sealed class RecoveryDirectory(NodeSettings settings) : IRecoveryDirect
         else
         {
             Directory.Delete(aside, recursive: true);
+        }
+    }
+
+    /// <summary>The backups stay with the node, as those in any other directory do. A later step may need them.</summary>
+    private void CarryBackupsOver(string aside)
+    {
+        var backups = Path.Combine(aside, BackupSettings.OwnFolder);
+        if (Directory.Exists(backups))
+        {
+            DirectorySync.Create(path, isPrivate: true);
+            Directory.Move(backups, Path.Combine(path, BackupSettings.OwnFolder));
+            DirectorySync.Flush(path);
         }
     }
 

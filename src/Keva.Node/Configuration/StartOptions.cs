@@ -54,5 +54,8 @@ public sealed record StartOptions
     /// <summary><c>--etcd-address</c>, <c>host:port</c>. Only the keva program serves etcd's protocol.</summary>
     internal string? EtcdAddress { get; init; }
 
+    /// <summary>Whether the node saves backups even without <c>backup.directory</c>. Only the keva program does that.</summary>
+    internal bool BacksUpByDefault { get; init; }
+
     internal bool HasEnvironment => environment is not null;
 }

@@ -11,7 +11,7 @@ namespace Keva.Node.Hosting;
 
 internal static class BackupSchedulerFactory
 {
-    /// <summary>Returns null if the node has no <c>backup.directory</c>.</summary>
+    /// <summary>Returns null if the node saves no backups.</summary>
     public static BackupScheduler? Create(NodeSettings settings, Services services, WorkingDirectory working, ILogger logger)
     {
         if (settings.Backup is not { Directory.Length: > 0 } backup)
@@ -22,10 +22,10 @@ internal static class BackupSchedulerFactory
         var path = Path.GetFullPath(backup.Directory);
         var ports = PortsOf(
             services,
-            () => OpenDirectory(path, services.Clock),
+            () => OpenDirectory(path, services.Clock, backup.IsOwnFolder),
             () => DiskUsage.Query(working.DirectoryPath, working.JournalPath, working.CheckpointPath),
             settings.Warnings.LowDiskBytes);
-        ports = ports with { SharesDisk = () => DiskSpace.AreTogether(path, working.DirectoryPath) };
+        ports = ports with { SharesDisk = () => backup.IsOwnFolder || DiskSpace.AreTogether(path, working.DirectoryPath) };
         return new BackupScheduler(backup with { Directory = path }, ports, services.Clock, logger);
     }
 
@@ -43,9 +43,9 @@ internal static class BackupSchedulerFactory
             NewChainId = () => (ulong)services.NewId(),
         };
 
-    public static BackupDirectory OpenDirectory(string path, TimeProvider clock)
+    public static BackupDirectory OpenDirectory(string path, TimeProvider clock, bool isOwnFolder = false)
     {
         var thread = new WorkerThread("keva-backup");
-        return new BackupDirectory(new BackupDisk(path), call => thread.TryPost(call), clock);
+        return new BackupDirectory(new BackupDisk(path, isOwnFolder), call => thread.TryPost(call), clock);
     }
 }

@@ -88,8 +88,8 @@ internal sealed class ReconcilerHost(NodeSettings settings, long maxDataBytes) :
 
     private static IBackupDisk[] BackupDisksOf(NodeSettings settings)
     {
-        string[] paths = settings.Backup is { } backup ? [backup.Directory, backup.CopyDirectory] : [];
-        return [.. paths.Where(path => path.Length > 0).Select(path => new BackupDisk(path))];
+        BackupDisk[] disks = settings.Backup is { } backup ? [new(backup.Directory, backup.IsOwnFolder), new(backup.CopyDirectory)] : [];
+        return [.. disks.Where(disk => disk.Path.Length > 0)];
     }
 
     private static Task<T> OnOwnThread<T>(Func<Task<T>> work, CancellationToken stop) =>

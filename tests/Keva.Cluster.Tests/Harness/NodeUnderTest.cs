@@ -16,6 +16,9 @@ internal sealed class NodeUnderTest(
     // A node writes these files in full at each start. At the default sizes, hundreds of nodes would keep the disk needlessly busy.
     private static readonly string[] SmallFiles = ["journal.wal-bytes=4MiB", "journal.reserve-bytes=1MiB"];
 
+    // Saving changes adds reads, syncs and checkpoints, which many tests count. An older release would take the word for a folder's name.
+    private static readonly string[] NoBackups = ["backup.directory=none"];
+
     // The SQL journal's libraries are compiled while the node starts. That needs several times the processor time of any other start.
     private static readonly TimeSpan StartWithSqlJournal = 3 * Eventually.Deadline;
 
@@ -99,7 +102,7 @@ internal sealed class NodeUnderTest(
         process = KevaProcess.Start(
             [
                 "start", "--node-identity", Name, "--working-directory", DataDirectory, .. place, .. seeds, .. founding, .. etcd,
-                .. SmallFiles.Concat(own).Concat(moreSettings).SelectMany(setting => new[] { "--set", setting }),
+                .. SmallFiles.Concat(Program is null ? NoBackups : []).Concat(own).Concat(moreSettings).SelectMany(setting => new[] { "--set", setting }),
             ],
             openFiles: OpenFiles,
             environment: Environment,

@@ -171,7 +171,8 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
     /// is started.
     /// </summary>
     private SettingValue ResolvePath(SettingValue setting) =>
-        setting is { NotSimple: null, Text.Length: > 0 } && PathSettings.Contains(setting.Path, StringComparer.Ordinal)
+        setting is { NotSimple: null, Text.Length: > 0 } and not { Path: "backup.directory", Text: "none" }
+        && PathSettings.Contains(setting.Path, StringComparer.Ordinal)
             ? setting with { Text = Path.Combine(folder, setting.Text) }
             : setting;
 

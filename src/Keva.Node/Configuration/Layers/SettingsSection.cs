@@ -214,6 +214,9 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
             : Refuse<ImmutableArray<string>>(value, FormattableString.Invariant($"may have at most {max} names"), []);
     }
 
+    /// <summary>Whether the value comes from the user, and not from reference.conf.</summary>
+    public bool IsGiven(string key) => Take(key).Origin.Kind != OriginKind.Reference;
+
     /// <summary>Reads any text. The caller checks it.</summary>
     public string Text(string key)
     {

@@ -30,9 +30,9 @@ internal static class BackupDirectoryCheck
 
     /// <summary>Returns why the backups would be lost together with the data; null if there is no such sign.</summary>
     public static string? FindRisk(NodeSettings settings) =>
-        settings.Backup is { Directory: [_, ..] path }
+        settings.Backup is { Directory: [_, ..] path, IsOwnFolder: false }
         && AsFolder(path).StartsWith(AsFolder(settings.WorkingDirectory), StringComparison.Ordinal)
-            ? $"{Setting} is inside the working directory, so the backups are lost or replaced with it. Name a directory elsewhere"
+            ? $"{Setting} is inside the working directory, so the backups are lost with it. Name a directory elsewhere, or leave it empty"
             : null;
 
     private static string AsFolder(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)) + Path.DirectorySeparatorChar;

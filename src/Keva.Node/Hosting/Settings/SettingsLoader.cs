@@ -76,7 +76,7 @@ public static class SettingsLoader
                 .. CommandLineLayer.Read(options.Set, problems),
             ],
             problems);
-        var settings = Bind(binder, resolved, file);
+        var settings = Bind(binder, resolved, file, options);
         binder.ReportUnknown();
         if (problems.Count == 0 && settings is not null)
         {
@@ -102,7 +102,7 @@ public static class SettingsLoader
             ];
 
     /// <summary>Reads every section, so that each is checked. Returns null if it is not known which node this is.</summary>
-    private static NodeSettings? Bind(SettingsBinder binder, ResolvedNode? resolved, KevaTomlFile? file)
+    private static NodeSettings? Bind(SettingsBinder binder, ResolvedNode? resolved, KevaTomlFile? file, StartOptions options)
     {
         var clusterName = binder.Section("cluster").Name("name");
         var clustering = ClusteringSettings.Bind(binder.Section("cluster"));
@@ -120,7 +120,8 @@ public static class SettingsLoader
         var logging = LoggingSettings.Bind(binder.Section("logging"));
         var telemetry = TelemetrySettings.Bind(binder.Section("telemetry"));
         var warnings = WarningSettings.Bind(binder.Section("warnings"));
-        var backup = BackupSettings.Bind(binder.Section("backup"), store.EvictPrefixes);
+        var backup = BackupSettings.Bind(
+            binder.Section("backup"), store.EvictPrefixes, options.BacksUpByDefault ? resolved?.WorkingDirectory : null);
         return resolved is null ? null : new NodeSettings
         {
             Identity = resolved.Self.Name,

@@ -8,7 +8,7 @@ internal interface IBackupDisk
 {
     string Path { get; }
 
-    /// <summary>The files whose names have the prefix. Never creates the directory: its disk may just not be mounted.</summary>
+    /// <summary>The files whose names have the prefix. Never creates the directory.</summary>
     IReadOnlyList<(string Name, long Bytes)> List(string prefix);
 
     /// <summary>Creates a file that only its owner may read. Fails if the file exists.</summary>
@@ -34,11 +34,14 @@ internal interface IBackupDisk
     long? FindFreeBytes();
 }
 
-internal sealed class BackupDisk(string path) : IBackupDisk
+/// <param name="isOwnFolder">
+/// Whether the node creates the directory with its first file. Any other directory must exist, because its disk may just not be mounted.
+/// </param>
+internal sealed class BackupDisk(string path, bool isOwnFolder = false) : IBackupDisk
 {
     public string Path => path;
 
-    public IReadOnlyList<(string Name, long Bytes)> List(string prefix) =>
+    public IReadOnlyList<(string Name, long Bytes)> List(string prefix) => isOwnFolder && !Directory.Exists(path) ? [] :
     [
         .. new FileSystemEnumerable<(string, long)>(
             path,
@@ -87,6 +90,11 @@ internal sealed class BackupDisk(string path) : IBackupDisk
 
     private FileStream OpenWrite(string name, FileMode mode)
     {
+        if (isOwnFolder && !Directory.Exists(path))
+        {
+            DirectorySync.Create(path, isPrivate: true);
+        }
+
         var options = new FileStreamOptions { Mode = mode, Access = FileAccess.Write, BufferSize = 0 };
         if (!OperatingSystem.IsWindows())
         {

@@ -103,6 +103,20 @@ internal sealed class ChangeArchiver(BackupSettings settings, BackupPorts ports,
         }
     });
 
+    /// <summary>Older files are gone, so a restore cannot go back as far as before.</summary>
+    public void OnFilesDeleted() => Request(() =>
+    {
+        listAt = TimeSpan.Zero;
+        return Task.CompletedTask;
+    });
+
+    /// <summary>Closes the open file, which frees its space if it was deleted. The next backup begins a new chain.</summary>
+    public void EndChain(string reason) => Request(() =>
+    {
+        listAt = TimeSpan.Zero;
+        return Task.FromException(new IOException(reason));
+    });
+
     private void Request(Func<Task> request)
     {
         requests.Enqueue(request);
@@ -171,7 +185,10 @@ internal sealed class ChangeArchiver(BackupSettings settings, BackupPorts ports,
         directory,
         BackupName.OwnerOf(view),
         settings.ChangesMaxBytes,
-        () => new JournalReserve(ports.LowDiskBytes).FindRoom(ports.QueryJournalDisk(), directory.Disk.FindFreeBytes()));
+        () => new JournalReserve(ports.LowDiskBytes).FindRoom(ports.QueryJournalDisk(), directory.Disk.FindFreeBytes()))
+    {
+        Budget = settings.IsOwnFolder ? new BudgetKeeper(directory.Disk, ports) : null,
+    };
 
     private async Task<ChainLink> LinkAsync(long backup)
     {

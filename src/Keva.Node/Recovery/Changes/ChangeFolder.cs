@@ -13,10 +13,17 @@ internal sealed class ChangeFolder(BackupDirectory directory, string owner, long
     // The backups up to this number have lost their changes.
     private long prunedThrough;
 
+    private long halfOfBudget = long.MaxValue;
+
     public string Owner => owner;
+
+    /// <summary>Null for a directory that the user has named.</summary>
+    public BudgetKeeper? Budget { get; init; }
 
     /// <inheritdoc cref="ChangeRoom.WantsBackup"/>
     public bool WantsBackup { get; private set; }
+
+    private long Limit => Math.Min(maxBytes, halfOfBudget);
 
     /// <summary>The files at the last listing.</summary>
     private OwnFiles Files { get; set; } = new(new Dictionary<BackupName, long>(), new Dictionary<ChangeFileName, long>());
@@ -48,17 +55,28 @@ internal sealed class ChangeFolder(BackupDirectory directory, string owner, long
     public async Task<long> MakeRoomAsync(long bytes)
     {
         var room = await RefreshAsync(open: null, bytes);
-        return room >= bytes
-            ? Math.Max(bytes, Math.Min(room, Math.Min(MaxFileBytes, maxBytes / 8)))
-            : throw new IOException(
-                "the changes since the newest backup would exceed backup.changes-max-bytes "
-                + $"({SizeText.Format(maxBytes)}), or take the room that the next backup needs");
+        if (room >= bytes)
+        {
+            return Math.Max(bytes, Math.Min(room, Math.Min(MaxFileBytes, Limit / 8)));
+        }
+
+        var bound = Limit < maxBytes ? "their budget in the working directory" : "backup.changes-max-bytes";
+        throw new IOException(
+            $"the changes since the newest backup would exceed {bound} ({SizeText.Format(Limit)}), "
+            + "or take the room that the next backup needs");
     }
 
     /// <summary>Finishes the files that an ended chain has left, and deletes old ones. Returns the room that is left.</summary>
     /// <param name="open">The file that is being written, if any.</param>
     public async Task<long> RefreshAsync(ChangeFileName? open, long wantedBytes = 1)
     {
+        BudgetPlan? share = null;
+        if (Budget is not null)
+        {
+            await directory.CallAsync(() => share = Budget.MakeRoom(owner, wantedBytes: 0), CancellationToken.None);
+            halfOfBudget = share!.Budget / 2;
+        }
+
         var listed = await directory.ListAsync(owner, CancellationToken.None);
         var changes = listed.Changes.ToDictionary();
         foreach (var left in listed.Changes.Keys.Where(file => !file.IsFinished && file != open))
@@ -69,9 +87,9 @@ internal sealed class ChangeFolder(BackupDirectory directory, string owner, long
         }
 
         long? free = null;
-        await directory.CallAsync(() => free = findFreeBytes(), CancellationToken.None);
+        await directory.CallAsync(() => free = share?.Room ?? findFreeBytes(), CancellationToken.None);
         Files = listed with { Changes = changes };
-        var room = ChangeRetention.Plan(Files, wantedBytes, maxBytes, free);
+        var room = ChangeRetention.Plan(Files, wantedBytes, Limit, free);
         await directory.DeleteAsync(room.Expired, CancellationToken.None);
         prunedThrough = room.Expired.Select(file => file.Backup).Append(prunedThrough).Max();
         WantsBackup = room.WantsBackup;

@@ -22,6 +22,9 @@ internal sealed record BackupSchedule(BackupSettings Settings)
     /// <summary>Whether the schedule knows the backups from before the node's start.</summary>
     public bool HasListing { get; private init; }
 
+    /// <summary>Whether the node's own folder has no backup yet. Only the writes after that backup can be undone, so it is urgent.</summary>
+    public bool IsFirstDue => Settings.IsOwnFolder && LastComplete is null && !IsRetrying;
+
     private (BackupName Name, TimeSpan At)? LastComplete { get; init; }
 
     private TimeSpan? LastPartialAt { get; init; }
@@ -57,7 +60,7 @@ internal sealed record BackupSchedule(BackupSettings Settings)
     /// <summary>Whether the node may write a backup out of turn, because its changes need one.</summary>
     public bool AllowsExtra(TimeSpan now) =>
         HasListing
-        && now >= ReadyAt + ExtraDelay
+        && now >= ReadyAt + (IsFirstDue ? TimeSpan.Zero : ExtraDelay)
         && now >= RetryAt && now >= ExtraRetryAt && now >= ExtraAt
         && (LastComplete is not { } last || now >= last.At + MinExtraPause);
 
@@ -102,6 +105,9 @@ internal sealed record BackupSchedule(BackupSettings Settings)
     public BackupSchedule OnWritten(BackupName name, TimeSpan begun) => name.IsComplete
         ? this with { LastComplete = (name, begun), HasWritten = true, RetryDelay = TimeSpan.Zero, Problem = null }
         : this with { LastPartialAt = begun };
+
+    /// <summary>All backups have given way to the node's data.</summary>
+    public BackupSchedule OnDeleted() => this with { LastComplete = null, LastPartialAt = null };
 
     /// <param name="isTransient">Whether an election or a restart can cause the failure. The node then warns only if a retry fails.</param>
     public BackupSchedule OnFailed(string problem, bool isTransient, TimeSpan now)

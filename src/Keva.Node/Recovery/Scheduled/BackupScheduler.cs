@@ -41,6 +41,7 @@ internal sealed record BackupPorts(
 internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports, TimeProvider clock, ILogger logger) : IAsyncDisposable
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FirstTickInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
 
     private readonly BackupDirectory directory = ports.OpenDirectory();
@@ -57,6 +58,9 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
 
     /// <summary>The node's files, for followers. They get a thread of their own, so that they cannot delay a backup.</summary>
     public BackupFiles Files => LazyInitializer.EnsureInitialized(ref field, () => new BackupFiles(ports.OpenDirectory(), Describe));
+
+    /// <summary>Null for a directory that the user has named.</summary>
+    private BudgetKeeper? Budget => field ??= settings.IsOwnFolder ? new(directory.Disk, ports) : null;
 
     private TimeSpan Now => clock.GetElapsedTime(startedAt);
 
@@ -89,9 +93,11 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
                 schedule = schedule.OnListed([.. files.Backups.Keys], Now, clock.GetUtcNow());
             }
 
+            await GiveWayAsync(view, giveWay.Token);
             schedule = view.IsReady ? schedule.OnReady(Now) : schedule;
             var isDue = schedule.IsBackupDue(TurnOf(view), Now);
-            if ((isDue || (changes is { WantsBackup: true } && schedule.AllowsExtra(Now))) && ports.Slot.TryBeginScheduled(giveWay))
+            var isWanted = changes is not null && (changes.WantsBackup || schedule.IsFirstDue);
+            if ((isDue || (isWanted && schedule.AllowsExtra(Now))) && ports.Slot.TryBeginScheduled(giveWay))
             {
                 await BackUpAsync(view, isExtra: !isDue, giveWay.Token);
             }
@@ -114,6 +120,14 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
         view.Members.Count(member => string.CompareOrdinal(member.Name, view.SelfName) < 0),
         view.Members.Count(member => member.Name != view.SelfName) + 1);
 
+    private static void RequireRoom(BudgetKeeper budget, string owner)
+    {
+        if (budget.RefuseBackup(owner, UnfinishedBackup.StepBytes) is { } refusal)
+        {
+            throw new IOException(refusal);
+        }
+    }
+
     private BackupFilesModel? Describe() => ports.View() is { ClusterId: { } id } view
         ? new(view.SelfName, id, (long)settings.Interval.TotalSeconds, settings.Changes, schedule.SavedAt(Now), changes?.Saved, Files: [])
         : null;
@@ -131,11 +145,31 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
         while (!stopping.IsCancellationRequested)
         {
             await TickAsync();
-            await Task.Delay(TickInterval, clock, stopping.Token)
+            await Task.Delay(schedule.IsFirstDue ? FirstTickInterval : TickInterval, clock, stopping.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
 
         await directory.Idle;
+    }
+
+    private async Task GiveWayAsync(ClusterView view, CancellationToken cancellation)
+    {
+        if (Budget is not { } budget)
+        {
+            return;
+        }
+
+        BudgetPlan? plan = null;
+        await directory.CallAsync(() => plan = budget.GiveWay(BackupName.OwnerOf(view)), cancellation);
+        if (plan is { DeletesAll: true })
+        {
+            schedule = schedule.OnDeleted();
+            changes?.EndChain("the backups and changes were deleted, because the disk of the working directory has too little room");
+        }
+        else if (plan is { Expired.Count: > 0 })
+        {
+            changes?.OnFilesDeleted();
+        }
     }
 
     /// <param name="isExtra">Whether only the changes need the backup.</param>
@@ -147,6 +181,11 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
 
         // A disk may have been mounted since.
         await directory.CallAsync(() => sharesDisk = ports.SharesDisk(), cancellation);
+
+        if (Budget is { } budget)
+        {
+            await directory.CallAsync(() => RequireRoom(budget, BackupName.OwnerOf(view)), cancellation);
+        }
 
         var begun = Now;
         var number = BackupRetention.NextNumber(earlier.Backups.Keys);
@@ -217,8 +256,7 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
     {
         var path = Path.Combine(settings.Directory, name.ToString());
         var reserve = new JournalReserve(ports.LowDiskBytes);
-        using var file = new UnfinishedBackup(
-            directory, name, bytes => reserve.Refuse(bytes, ports.QueryJournalDisk(), directory.Disk.FindFreeBytes()), clock);
+        using var file = new UnfinishedBackup(directory, name, RefuseSpace, clock);
         using (snapshot)
         {
             // Delete first. Otherwise a directory that is full would stay full.
@@ -229,6 +267,10 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
 
         await file.PublishAsync(cancellation);
         BackupLog.Written(logger, path, description.Revision);
+
+        string? RefuseSpace(long bytes) => Budget is { } budget
+            ? budget.RefuseBackup(name.Owner, bytes)
+            : reserve.Refuse(bytes, ports.QueryJournalDisk(), directory.Disk.FindFreeBytes());
     }
 
     /// <summary>Deletes the changes first, so that a crash leaves none without their backup.</summary>
@@ -241,6 +283,10 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
         BackupName[] expired = [.. beyond.Where(name => name.Number != newest.Number)];
         await directory.DeleteAsync(ChangeRetention.DeletedWith(expired, files), cancellation);
         await directory.DeleteAsync(expired, cancellation);
+        if (Budget is { } budget)
+        {
+            await directory.CallAsync(() => budget.MakeRoom(newest.Owner, wantedBytes: 0), cancellation);
+        }
     }
 
     private void Fail(string problem, bool isTransient) => schedule = schedule.OnFailed(problem.TrimEnd('.'), isTransient, Now);

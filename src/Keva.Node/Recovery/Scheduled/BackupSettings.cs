@@ -8,6 +8,15 @@ namespace Keva.Node.Recovery.Scheduled;
 /// <param name="Keep">How many backups the node keeps.</param>
 internal sealed record BackupSettings(string Directory, TimeSpan Interval, int Keep)
 {
+    /// <summary>The value of <c>backup.directory</c> that turns backups off.</summary>
+    public const string None = "none";
+
+    /// <summary>The folder in the working directory that has the backups, unless the user names a directory.</summary>
+    public const string OwnFolder = "backups";
+
+    /// <summary>Whether <see cref="Directory"/> is the <see cref="OwnFolder"/>. The node creates it, and keeps it within a budget.</summary>
+    public bool IsOwnFolder { get; init; }
+
     public bool Changes { get; init; }
 
     public long ChangesMaxBytes { get; init; }
@@ -19,11 +28,24 @@ internal sealed record BackupSettings(string Directory, TimeSpan Interval, int K
     public string CopyDirectory { get; init; } = "";
 
     /// <param name="evictable">The setting <c>store.evict-prefixes</c>.</param>
-    public static BackupSettings Bind(SettingsSection section, ImmutableArray<string> evictable) =>
-        new(section.Text("directory"), section.Duration("interval", "1s", "720h"), (int)section.Count("keep", 1, 10_000))
+    /// <param name="workingDirectory">Gets the backups if the user names no directory. Null for a node that then saves none.</param>
+    public static BackupSettings Bind(SettingsSection section, ImmutableArray<string> evictable, string? workingDirectory)
+    {
+        var named = section.Text("directory");
+        var isOwnFolder = named.Length == 0 && workingDirectory is not null;
+        var directory = named == None ? "" : named;
+        if (isOwnFolder)
         {
+            directory = Path.Combine(workingDirectory!, OwnFolder);
+        }
+
+        // Without a directory, only a user's own backup.changes = on is a mistake.
+        var wantsChanges = directory.Length > 0 || (named != None && section.IsGiven("changes"));
+        return new(directory, section.Duration("interval", "1s", "720h"), (int)section.Count("keep", 1, 10_000))
+        {
+            IsOwnFolder = isOwnFolder,
             CopyDirectory = section.Text("copy-directory"),
-            Changes = section.Switch("changes"),
+            Changes = section.Switch("changes") && wantsChanges,
             ChangesMaxBytes = section.ByteSize("changes-max-bytes", "1MiB", "65536GiB"),
             ChangesWithout = section.Prefixes("changes-without") switch
             {
@@ -32,4 +54,5 @@ internal sealed record BackupSettings(string Directory, TimeSpan Interval, int K
                 var given => given,
             },
         };
+    }
 }

@@ -35,7 +35,7 @@ internal sealed class JournalReserve(long lowDiskBytes)
     public long? FindRoom(DiskUsage? journal, long? targetFreeBytes) =>
         targetFreeBytes is { } free ? Math.Min(free, Math.Max(free, journal?.FreeBytes ?? 0) - BytesFor(journal)) : null;
 
-    // A node that receives a snapshot has a checkpoint twice.
-    private long BytesFor(DiskUsage? journal) =>
+    /// <summary>The free space that the node needs. A node that receives a snapshot has a checkpoint twice.</summary>
+    public long BytesFor(DiskUsage? journal) =>
         Math.Max(lowDiskBytes, MinBytes) + (journal is null ? 0 : journal.JournalBytes + journal.CheckpointBytes);
 }

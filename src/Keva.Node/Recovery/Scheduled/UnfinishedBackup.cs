@@ -9,8 +9,8 @@ namespace Keva.Node.Recovery.Scheduled;
 internal sealed class UnfinishedBackup(BackupDirectory directory, BackupName name, Func<long, string?> refuseSpace, TimeProvider clock)
     : IDisposable
 {
-    // The file is synced in steps, because one large sync would delay the journal's syncs on the same disk.
-    private const int StepBytes = 4 << 20;
+    /// <summary>The file is synced in steps, because one large sync would delay the journal's syncs on the same disk.</summary>
+    public const int StepBytes = 4 << 20;
 
     private readonly IBackupDisk disk = directory.Disk;
     private readonly string unfinished = (name with { Extension = BackupName.Unfinished }).ToString();

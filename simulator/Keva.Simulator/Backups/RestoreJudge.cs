@@ -1,3 +1,4 @@
+using System.Text;
 using Keva.Node.Copies;
 using Keva.Node.Recovery.Moments;
 using Keva.Simulator.Situations;
@@ -93,6 +94,35 @@ internal sealed class RestoreJudge(SimulatedCluster cluster, SimulatedBackupDisk
         var (shown, restored) = (Build(point).Keys, Build(again!).Keys);
         var other = shown.Keys.Union(restored.Keys).FirstOrDefault(key => shown.GetValueOrDefault(key) != restored.GetValueOrDefault(key));
         Require(other is null, Rule, $"{point.Name} has another {other} from {again!.Backup.File} than from {point.Backup.File}");
+    }
+
+    /// <summary>The time that a history prints beside a value must give that value, whatever the nodes' clocks did.</summary>
+    public void CheckHistory()
+    {
+        const string Rule = "backups: a printed time gives its value";
+        var newest = BackupContent.Read(disk.OpenRead(Files.Backups.Last(backup => backup.IsComplete).File));
+        var busiest = newest.Keys.Where(key => !key.Key.StartsWith('\u00ff')).OrderByDescending(key => key.Value.Version);
+        foreach (var key in busiest.Take(1).Select(key => key.Key))
+        {
+            var bytes = Encoding.Latin1.GetBytes(key);
+            var past = new KeyPast(disk, Files, bytes, static _ => { }).ReadAsync(default).ToListAsync().AsTask().GetAwaiter().GetResult();
+            var finder = new MomentFinder(disk, Files, static _ => { }) { UndoneKeys = new(bytes, IsOneKey: true) };
+            foreach (var value in past.Where((_, at) => at % ((past.Count / 8) + 1) == 0))
+            {
+                var printed = $"{key} has revision {value.Moment.Revision} at {MarkedTime.TextOf(value.Time)}";
+                try
+                {
+                    var point = finder.Find(RestoreTarget.Parse(MarkedTime.TextOf(value.Time), default, zone: null));
+                    var restored = Build(point).Keys.GetValueOrDefault(key)?.ModRevision;
+                    var expected = value.Kind == PastChange.Set ? value.Moment.Revision : (long?)null;
+                    Require(restored == expected, Rule, $"{printed}, but that time gives {point.Moment}");
+                }
+                catch (UnrestorableException refusal)
+                {
+                    Require(false, Rule, $"{printed}, but {refusal.Message}");
+                }
+            }
+        }
     }
 
     public void CheckAnswered(RestorePoint point, TimeSpan before, DateTimeOffset now)

@@ -34,6 +34,7 @@ public sealed class UndoWithoutFilesTests(ITestOutputHelper output) : IDisposabl
         Assert.True((await node.Client.SetAsync("shop/cache/price", "10")).IsSuccess);
         await Task.WhenAll(cluster.Nodes.Select(one => one.WaitUntilEarlierWritesAreSavedAsync()));
         var moment = DateTime.UtcNow.ToString("o", CultureInfo.InvariantCulture);
+        await Task.WhenAll(cluster.Nodes.Select(one => one.WaitUntilEarlierWritesAreSavedAsync()));
         Assert.True((await node.Client.DeleteAsync("shop/photo")).IsSuccess);
         Assert.True((await node.Client.SetAsync("shop/cache/price", "0")).IsSuccess);
 

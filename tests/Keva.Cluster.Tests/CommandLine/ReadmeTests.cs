@@ -65,7 +65,6 @@ public sealed class ReadmeTests(ITestOutputHelper output) : IDisposable
         }
     }
 
-    /// <summary>Each node notes its own time for a change, so the time in the history may select the value before that change.</summary>
     private async Task UndoToTheTimeOfAValueAsync()
     {
         await RunAsync("scripts/keva kv set price good");
@@ -76,8 +75,7 @@ public sealed class ReadmeTests(ITestOutputHelper output) : IDisposable
         var undone = await RunAsync($"scripts/keva restore --until '{time}' --key price --yes");
 
         Assert.Equal(0, undone.ExitCode);
-        var isBack = (await RunAsync("scripts/keva kv get price")).Output == "good";
-        Assert.True(isBack || undone.Output.Contains("To be exact, give --until a revision", StringComparison.Ordinal));
+        Assert.Equal("good", (await RunAsync("scripts/keva kv get price")).Output);
     }
 
     private async Task UndoIntoAClosedPipeAsync()

@@ -13,11 +13,11 @@ internal static class BackupHistoryCommand
 {
     private const string Description = """
         Lists the values that a key had, oldest first. On a healthy cluster, each change was made at most 2 s before its time. If only a
-        backup shows a change, its time says 'before'. To bring a value back, give its revision to 'keva restore --until'. Its time may
-        select the value before it, because each node notes its own times.
+        backup shows a change, its time says 'before'. To bring a value back, give its revision, or its time with all digits, to
+        'keva restore --until'.
 
-        The command fetches the backups and changes from the nodes, through any one address. The nodes need backup.directory and
-        backup.changes, and the token needs the right 'backup'. If you name a backup directory, the command reads that, and needs no node.
+        The command fetches the backups and changes from the nodes, through any one address. The token needs the right 'backup'.
+        If you name a backup directory, the command reads that, and needs no node.
 
         Example:
           keva backup history settings/price
@@ -115,7 +115,7 @@ internal static class BackupHistoryCommand
         return new PastValueOutput(
             NameOf(past.Kind),
             past.Moment.Revision,
-            past.Moment.Time.UtcDateTime,
+            past.Time.UtcDateTime,
             past.IsFromBackup,
             past.Kind == PastChange.Set && isText ? Encoding.UTF8.GetString(past.Value) : null,
             isText ? null : Convert.ToBase64String(past.Value));
@@ -123,7 +123,7 @@ internal static class BackupHistoryCommand
 
     private static string ToText(PastValue past)
     {
-        var time = $"{(past.IsFromBackup ? "before" : "    at")} {Moment.TextOf(past.Moment.Time)}";
+        var time = $"{(past.IsFromBackup ? "before" : "    at")} {MarkedTime.TextOf(past.Time)}";
         var value = past.Kind == PastChange.Set ? $"  {Terminal.OneLine(Terminal.TextOf(past.Value))}" : "";
         return string.Create(CultureInfo.InvariantCulture, $"{time}  revision {past.Moment.Revision}  {NameOf(past.Kind)}{value}");
     }

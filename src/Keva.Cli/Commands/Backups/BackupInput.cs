@@ -44,9 +44,6 @@ internal sealed class BackupInput(string? path, RestoreTarget? until = null, str
         return new OpenBackup(file, name, reader, await reader.BeginAsync(cancellation));
     }
 
-    // A node that gets the whole backup may need its other keys, too.
-    private static byte[] PrefixFor(RestoreDestination destination) => destination.Group is null ? destination.Keys.Bytes : [];
-
     private async Task<Stream> BuildAsync(
         RestoreTarget moment, RestoreDestination destination, NodeConnection? connection, CancellationToken cancellation)
     {
@@ -54,16 +51,11 @@ internal sealed class BackupInput(string? path, RestoreTarget? until = null, str
         try
         {
             var (built, point) = path is null
-                ? await ClusterMoment.BuildAsync(connection!, moment, clusterId, file, PrefixFor(destination), cancellation)
+                ? await ClusterMoment.BuildAsync(connection!, moment, clusterId, file, destination, cancellation)
                 : await BuildFromDirectoryAsync(moment, destination, file, cancellation);
             choice = MomentOptions.Choosing(point.Name, point.Cluster.Id);
             Terminal.Line(FormattableString.Invariant(
                 $"chose revision {built.Description.Revision} at {built.TimeText}, of the cluster {point.Cluster.Id}"));
-            if (point.HasCloseSuccessor && destination.Form == RestoreForm.Replace)
-            {
-                Terminal.Line("Writes from the last 2 s before that time may be left out. To be exact, give --until a revision.");
-            }
-
             file.Position = 0;
             return file;
         }
@@ -80,7 +72,7 @@ internal sealed class BackupInput(string? path, RestoreTarget? until = null, str
         var own = await destination.FindClusterIdsAsync(cancellation);
         using var directory = DirectoryReader.Open(path!, cancellation);
         var cluster = ClusterChoice.Choose(directory.Disk, await directory.ReadCatalogAsync(), clusterId, own, moment);
-        return await directory.BuildAsync(cluster, moment, file, Restart, PrefixFor(destination));
+        return await directory.BuildAsync(cluster, moment, file, Restart, destination);
 
         bool Restart()
         {

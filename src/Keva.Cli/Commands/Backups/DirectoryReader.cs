@@ -86,15 +86,15 @@ internal sealed class DirectoryReader(IBackupDisk disk, ProgressLine progress, C
 
     /// <summary>Writes a backup of the moment. If the backup that it starts from is damaged, tries the others.</summary>
     /// <param name="restart">Empties the target. Returns false if that is impossible.</param>
-    /// <param name="prefix">Only the keys with this prefix are written.</param>
+    /// <param name="destination">Only the keys that it needs are written. Null for all keys.</param>
     public async Task<(BackupSummary Built, RestorePoint Point)> BuildAsync(
-        ClusterFiles cluster, RestoreTarget moment, Stream target, Func<bool> restart, ReadOnlyMemory<byte> prefix = default)
+        ClusterFiles cluster, RestoreTarget moment, Stream target, Func<bool> restart, RestoreDestination? destination = null)
     {
         while (true)
         {
-            var point = Find(cluster, moment);
+            var point = Find(cluster, moment, destination);
             Warn(point.Warnings);
-            using var builder = new BackupBuilder(Disk, point, progress.Print) { Prefix = prefix };
+            using var builder = new BackupBuilder(Disk, point, progress.Print) { Prefix = destination?.NeededPrefix };
             try
             {
                 var description = await builder.BuildAsync(target, cancellation);
@@ -105,7 +105,7 @@ internal sealed class DirectoryReader(IBackupDisk disk, ProgressLine progress, C
                 // Another backup must lead to the same state, and not silently to an older one.
                 Warn([damage.Message]);
                 cluster = cluster.Without(point.Backup);
-                moment = moment.Time is null ? new RestoreTarget(point.Moment.Revision) : moment;
+                moment = moment.Time is null || point.IsMarked ? new RestoreTarget(point.Moment.Revision) : moment;
             }
             finally
             {
@@ -139,11 +139,11 @@ internal sealed class DirectoryReader(IBackupDisk disk, ProgressLine progress, C
 
     public void Dispose() => progress.Dispose();
 
-    private RestorePoint Find(ClusterFiles cluster, RestoreTarget moment)
+    private RestorePoint Find(ClusterFiles cluster, RestoreTarget moment, RestoreDestination? destination)
     {
         try
         {
-            return new MomentFinder(Disk, cluster, OnFrame).Find(moment);
+            return new MomentFinder(Disk, cluster, OnFrame) { UndoneKeys = destination?.UndoneKeys }.Find(moment);
         }
         catch (UnrestorableException)
         {

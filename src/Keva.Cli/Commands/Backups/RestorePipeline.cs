@@ -1,4 +1,5 @@
 using Keva.Client;
+using Keva.Node.Recovery.Moments;
 
 namespace Keva.Cli.Commands.Backups;
 
@@ -12,6 +13,12 @@ internal abstract class RestoreDestination(RestoreForm form)
 
     /// <summary>The one space or part that the destination restores; null for none.</summary>
     public string? Group { get; init; }
+
+    /// <summary>The keys that must get exactly the state that the user has meant; null if a state of up to 2 s earlier will do.</summary>
+    public UndoneKeys? UndoneKeys => form == RestoreForm.Replace || Keys.IsOneKey ? new(Keys.Bytes, Keys.IsOneKey) : null;
+
+    /// <summary>The keys to build. A node that gets the whole backup may need its other keys, too.</summary>
+    public byte[] NeededPrefix => Group is null ? Keys.Bytes : [];
 
     /// <summary>What a failure at this point leaves behind; null as long as nothing has changed.</summary>
     public string? Unfinished { get; protected set; }

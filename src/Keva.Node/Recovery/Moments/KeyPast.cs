@@ -18,7 +18,11 @@ internal enum PastChange
 /// <param name="IsFromBackup">
 /// Whether only a backup shows the change, so that the change may be much older than the time. A deletion then has the backup's revision.
 /// </param>
-internal sealed record PastValue(PastChange Kind, Moment Moment, byte[] Value, bool IsFromBackup);
+internal sealed record PastValue(PastChange Kind, Moment Moment, byte[] Value, bool IsFromBackup)
+{
+    /// <summary>The <see cref="MarkedTime"/> that selects this value in a restore.</summary>
+    public DateTimeOffset Time { get; init; } = MarkedTime.Of(Moment.Time, Moment.Revision);
+}
 
 /// <summary>Finds the values that a key had, in all backups and changes of a cluster.</summary>
 /// <param name="onFrame">Called for each frame that was read, with its size. It may throw to stop the search.</param>
@@ -112,7 +116,9 @@ internal sealed class KeyPast(IBackupDisk disk, ClusterFiles cluster, byte[] key
                 {
                     if (record.Key.SequenceEqual(key))
                     {
-                        found = new(PastChange.Set, backup.Moment with { Revision = record.ModRevision }, record.Value.ToArray(), true);
+                        // The time keeps the backup's mark, because the files have no state at the value's own revision.
+                        var moment = backup.Moment with { Revision = record.ModRevision };
+                        found = found with { Kind = PastChange.Set, Moment = moment, Value = record.Value.ToArray() };
                     }
                 }
 

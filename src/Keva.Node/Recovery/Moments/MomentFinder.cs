@@ -1,3 +1,4 @@
+using System.Globalization;
 using Keva.Node.Recovery.Backups;
 using Keva.Node.Recovery.Changes;
 
@@ -21,6 +22,9 @@ internal sealed class UnrestorableException(string clusterId, string message, IE
 
     /// <summary>The last state before the wanted one; null if there is none, or if the files tell several histories.</summary>
     public RestorePoint? LastGood { get; init; }
+
+    /// <summary>Whether these files have no such state at all, so that other files may help.</summary>
+    public bool IsUncovered { get; init; }
 }
 
 /// <summary>Finds the state that a target names in the files of one cluster. It never guesses: without a proof, it refuses.</summary>
@@ -31,10 +35,15 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
 
     private const string RolledBack = "revisions fall in these files while time rises, so the cluster's data was rolled back";
 
+    private const int MaxOffers = 8;
+
     // A change file covers less than this time.
     private static readonly TimeSpan MaxFileTime = TimeSpan.FromMinutes(1);
 
     private readonly SavedChain[] chains = SavedChain.AllOf(disk, cluster, onFrame);
+
+    /// <summary>The keys of an undo; null for any other restore. An undo refuses a time that is too close to a change of its keys.</summary>
+    public UndoneKeys? UndoneKeys { get; init; }
 
     /// <exception cref="UnrestorableException">The files lack that state, or contradict each other.</exception>
     public RestorePoint Find(RestoreTarget target)
@@ -54,7 +63,7 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
         {
             { Revision: { } revision, Time: { } time } => FindExactly(revision, time) ?? throw Refusal(target, []),
             { Revision: { } revision } => FindRevision(revision, target),
-            { Time: { } time } => FindTime(time, target),
+            { Time: { } time } => FindMarked(time, target) ?? FindTime(time, target),
             _ => FindLatest(),
         };
     }
@@ -257,6 +266,41 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
         }
     }
 
+    /// <summary>Returns null unless a history can have printed the time from these files.</summary>
+    private RestorePoint? FindMarked(DateTimeOffset time, RestoreTarget target)
+    {
+        if (chains.Select(chain => chain.FindMarked(time)).FirstOrDefault(one => one is not null) is not { } found)
+        {
+            return null;
+        }
+
+        // In a moment with thousands of revisions, several have the mark.
+        List<long> revisions = [.. found.Revisions.Order()];
+        if (revisions.Count > 1 && UndoneKeys is { } keys)
+        {
+            var changes = new CloseChanges(disk, cluster, keys, onFrame);
+            var changed = changes.FindRevisions([found.Start], time, after: revisions[0] - 1, upTo: revisions[^1]);
+            revisions = revisions.Intersect(changed).ToList() is [_, ..] some ? some : revisions;
+        }
+
+        if (revisions is not [var revision])
+        {
+            throw Choice($"{target} fits several revisions", revisions);
+        }
+
+        return FindExactly(revision, MarkedTime.WithoutMark(time)) is { } point ? point with { IsMarked = true } : null;
+    }
+
+    /// <param name="revisions">In order.</param>
+    private UnrestorableException Choice(string problem, List<long> revisions)
+    {
+        var offered = revisions.Count <= MaxOffers ? revisions : [.. revisions.Take(MaxOffers - 1), revisions[^1]];
+        return new(
+            cluster.Id,
+            $"{problem}. Choose a revision: 'keva backup history KEY' shows the values",
+            offered.Select(one => new Alternative(string.Create(CultureInfo.InvariantCulture, $"revision {one}"), new RestoreTarget(one))));
+    }
+
     private RestorePoint FindTime(DateTimeOffset time, RestoreTarget target)
     {
         var searches = Rollbacks.Split(chains, needsOneClock: true).ConvertAll(history => new TimeSearch(history, time));
@@ -276,8 +320,14 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
                     search.Rivals.Select(state => Offer(state.Point)));
             }
 
+            var close = UndoneKeys is null ? null : new CloseChanges(disk, cluster, UndoneKeys, onFrame);
+            if (close?.FindStates(time, search, point) is [_, _, ..] states)
+            {
+                throw Choice($"{target} is too close to a change of these keys to tell whether it includes that change", states);
+            }
+
             var damage = DamageOf(search.Readings.Where(state => time - state.Moment.Time < MaxFileTime));
-            points.Add(point with { Warnings = [.. point.Warnings, .. damage], HasCloseSuccessor = search.HasWritesCloseAfter(point) });
+            points.Add(point with { Warnings = [.. point.Warnings, .. damage] });
         }
 
         return points.Count > 0 ? Only(points, target) : throw Refusal(target, [.. searches.SelectMany(search => search.Readings)]);
@@ -343,6 +393,7 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
             offered.OfType<Moment>().Select(moment => new Alternative(moment.ToString(), RestoreTarget.Exactly(moment))))
         {
             LastGood = before?.Point,
+            IsUncovered = after is not null,
         };
     }
 

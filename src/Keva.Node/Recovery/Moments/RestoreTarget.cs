@@ -46,7 +46,7 @@ internal sealed partial record RestoreTarget(long? Revision = null, DateTimeOffs
         if (DurationFormat.Parse(text.EndsWith("ago", StringComparison.Ordinal) ? text[..^3] : text) is { } age)
         {
             return age <= now - DateTimeOffset.UnixEpoch
-                ? new RestoreTarget(Time: now - age)
+                ? new RestoreTarget(Time: MarkedTime.WithoutMark(now - age))
                 : throw new FormatException("that is before 1970");
         }
 

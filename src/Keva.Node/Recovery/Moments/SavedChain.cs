@@ -9,8 +9,8 @@ internal sealed record RestorePoint(ClusterFiles Cluster, StoredBackup Backup, M
     /// <summary>The target that gives exactly this state again, with the same renewals, whatever files are added.</summary>
     public RestoreTarget Name { get => field ?? RestoreTarget.Exactly(Moment); init; }
 
-    /// <summary>Whether this state may lack writes from just before the requested time, because a node saved them just after it.</summary>
-    public bool HasCloseSuccessor { get; init; }
+    /// <summary>Whether a <see cref="MarkedTime"/> has named the revision.</summary>
+    public bool IsMarked { get; init; }
 
     /// <summary>What the user must know about this state, and about the files that the search has met.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
@@ -64,6 +64,34 @@ internal sealed class SavedChain(IBackupDisk disk, ClusterFiles cluster, StoredB
             .GroupBy(backup => backup.Description.Chain?.Id ?? backup.File, StringComparer.Ordinal)
             .Select(chain => new SavedChain(disk, cluster, [.. chain], onFrame)),
     ];
+
+    /// <summary>Returns the revisions that a <see cref="MarkedTime"/> names in this chain, and the backup that they follow.</summary>
+    public (StoredBackup Start, long[] Revisions)? FindMarked(DateTimeOffset time)
+    {
+        if (!MarkedTime.HasMark(time))
+        {
+            return null;
+        }
+
+        // A moment that was recorded while a backup was being opened may belong to the changes on either side of that backup.
+        var saved = MarkedTime.WithoutMark(time);
+        var last = Math.Max(0, Array.FindLastIndex(backups, backup => backup.Moment.Time <= saved));
+        foreach (var start in new[] { last, last - 1, last + 1 }.Select(backups.ElementAtOrDefault).OfType<StoredBackup>())
+        {
+            var before = start.Moment.Revision - 1;
+            foreach (var state in Read(start).TakeWhile(state => state.Point.Frames == 0 || state.Moment.Time <= saved))
+            {
+                if (state.Moment.Time == saved && MarkedTime.RevisionsOf(time, before, state.Moment.Revision).ToArray() is [_, ..] named)
+                {
+                    return (start, named);
+                }
+
+                before = state.Moment.Revision;
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>Returns the backup's own state, and then all later states of the chain.</summary>
     public IEnumerable<SavedState> Read(StoredBackup start)

@@ -50,6 +50,12 @@ internal sealed class TimeSearch
         .Where(state => IsClose(state) || !readings.Exists(other => other.Node == state.Node && other.Moment.Time > state.Moment.Time))
         .DistinctBy(state => (state.Node, state.Moment));
 
+    /// <summary>The highest revision that the cluster may have had at the time, by any node's clock; 0 if no chain proves the time.</summary>
+    public long HighestPossible => readings.Where(state => state.Proves(time))
+        .Select(state => time > state.CurrentUntil && state.Next is { } next ? next.Revision : state.Moment.Revision)
+        .DefaultIfEmpty()
+        .Max();
+
     /// <summary>Returns null if no chain has the time.</summary>
     public RestorePoint? FindAnswer()
     {
@@ -81,11 +87,6 @@ internal sealed class TimeSearch
 
         RestorePoint WithDoubt(string doubt) => newest.Point with { Warnings = age > MaxVagueAge ? [doubt] : [] };
     }
-
-    /// <summary>Whether some chain has a higher revision at the time, or within the lag with which a node saves its changes.</summary>
-    public bool HasWritesCloseAfter(RestorePoint point) => readings.Exists(state =>
-        state.Moment.Revision > point.Moment.Revision
-        || (state.Next is { } next && next.Revision > point.Moment.Revision && next.Time - time <= MomentRecord.MaxLag));
 
     private static SavedState? Newest(IEnumerable<SavedState> states) => states.MaxBy(state => (state.Moment.Revision, state.Moment.Time));
 

@@ -12,10 +12,15 @@ internal static class ClusterMoment
 
     /// <param name="clusterId">The id that the user has named; null for none.</param>
     /// <param name="target">An empty file that can be emptied again.</param>
-    /// <param name="prefix">Only the keys with this prefix are written.</param>
+    /// <param name="destination">Only the keys that it needs are written.</param>
     /// <exception cref="IOException">The nodes' files lack the moment, or cannot be fetched.</exception>
     public static async Task<(BackupSummary Built, RestorePoint Point)> BuildAsync(
-        NodeConnection connection, RestoreTarget moment, string? clusterId, Stream target, byte[] prefix, CancellationToken cancellation)
+        NodeConnection connection,
+        RestoreTarget moment,
+        string? clusterId,
+        Stream target,
+        RestoreDestination destination,
+        CancellationToken cancellation)
     {
         using var progress = new ProgressLine();
         using var disk = await ClusterDisk.OpenAsync(connection, clusterId, progress, cancellation);
@@ -41,7 +46,7 @@ internal static class ClusterMoment
         var cluster = await files.ChooseClusterAsync(disk.ClusterId);
         try
         {
-            var (built, point) = await files.BuildAsync(cluster, moment, target, Restart, prefix);
+            var (built, point) = await files.BuildAsync(cluster, moment, target, Restart, destination);
             if (moment == RestoreTarget.Latest && point.Moment.Revision < listing.SavedRevision)
             {
                 throw new IOException("the latest state is unknown: the newest changes could not be fetched. Try again");
@@ -52,7 +57,7 @@ internal static class ClusterMoment
         catch (UnrestorableException refusal)
             when (time is not null && refusal.LastGood is { } last && listing.ProvesIdle(last.Moment.Revision, time.Value))
         {
-            return await files.BuildAsync(cluster, last.Name, target, Restart, prefix);
+            return await files.BuildAsync(cluster, last.Name, target, Restart, destination);
         }
         catch (UnrestorableException) when (listing.Lag is not null)
         {

@@ -1,0 +1,168 @@
+using System.Globalization;
+using System.Text;
+using Keva.Node.Recovery.Backups;
+using Keva.Node.Recovery.Moments;
+using Keva.Store.Commands;
+using Keva.Tests.Journal.Support;
+using static Keva.Tests.Node.Recovery.Moments.SampleChain;
+
+namespace Keva.Tests.Node.Recovery.Moments;
+
+/// <summary>Two nodes save the same writes, at different moments. Both begin with a backup in which the key has the value 0.</summary>
+public sealed class UndoTimeTests : IDisposable
+{
+    private readonly TemporaryDirectory directory = new();
+    private readonly SampleChain first;
+    private readonly SampleChain second;
+
+    public UndoTimeTests()
+    {
+        first = new SampleChain(directory.Path) { HasProofs = true };
+        second = new SampleChain(directory.Path, "host2", chain: 2) { HasProofs = true, Now = Start.AddMilliseconds(300) };
+        Write(Set("price", "0"));
+        Write(Set("other", ""));
+        first.BackUp();
+        second.BackUp();
+    }
+
+    public void Dispose() => directory.Dispose();
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task Each_time_of_a_history_gives_the_value_beside_it(int seed)
+    {
+        var random = new Random(seed);
+        for (var step = 1; step <= 40; step++)
+        {
+            for (var writes = random.Next(5); writes > 0; writes--)
+            {
+                Write(random.Next(4) switch
+                {
+                    0 => Set("other", ""),
+                    1 => TransactionStep.Delete(Bytes("price")),
+                    _ => Set("price", first.Revision.ToString(CultureInfo.InvariantCulture)),
+                });
+            }
+
+            var node = step % 2 == 0 ? first : second;
+            node.Save();
+            if (step % 13 == 0)
+            {
+                node.BackUp();
+            }
+        }
+
+        var history = await ReadHistoryAsync();
+
+        Assert.True(history.Count > 20);
+        foreach (var value in history)
+        {
+            var typed = RestoreTarget.Parse(MarkedTime.TextOf(value.Time), default, zone: null);
+            var expected = value.IsFromBackup ? 2 : value.Moment.Revision;
+            Assert.Equal(expected, (await FindAsync(typed)).Moment.Revision);
+            Assert.Equal(expected, (await SampleChain.FindAsync(directory.Path, typed)).Moment.Revision);
+        }
+    }
+
+    [Theory]
+    [InlineData(2.4)]
+    [InlineData(3.1)]
+    public async Task Another_time_close_to_a_change_is_refused_with_the_revisions_to_choose_from(double seconds)
+    {
+        Save(times: 2);
+        Write(Set("price", "1"));
+        Write(Set("other", ""));
+        Write(TransactionStep.Delete(Bytes("price")));
+        Save(times: 3);
+
+        var refusal = await Assert.ThrowsAsync<UnrestorableException>(() => FindAsync(At(seconds)));
+
+        Assert.Equal([2, 3, 5], refusal.Alternatives.Select(offer => offer.Target.Revision));
+        Assert.Equal(2, (await FindAsync(At(2))).Moment.Revision);
+        Assert.Equal(5, (await FindAsync(At(3.3))).Moment.Revision);
+    }
+
+    [Fact]
+    public async Task Only_a_change_of_the_undone_keys_makes_a_time_too_close()
+    {
+        Save(times: 2);
+        Write(Set("prices/b", "1"));
+        Save(times: 2);
+
+        Assert.Equal(2, (await FindAsync(At(2.5))).Moment.Revision);
+        await Assert.ThrowsAsync<UnrestorableException>(() => FindAsync(At(2.5), isOneKey: false));
+    }
+
+    [Fact]
+    public async Task Without_the_files_that_printed_a_time_an_undo_gives_no_later_value()
+    {
+        Save(times: 1);
+        Write(Set("price", "good"));
+        Write(Set("price", "bad"));
+        Save(times: 3);
+        var good = MarkedTime.Of(Start.AddSeconds(2.6), revision: 3);
+
+        var refusal = await Assert.ThrowsAsync<UnrestorableException>(() => FindAsync(new RestoreTarget(Time: good)));
+
+        Assert.Equal([3, 4], refusal.Alternatives.Select(offer => offer.Target.Revision));
+    }
+
+    [Fact]
+    public async Task A_moment_with_more_revisions_than_marks_still_gives_the_printed_value()
+    {
+        Write(Set("price", "good"));
+        Write(Set("price", "bad"));
+        for (var write = 0; write < 9_500; write++)
+        {
+            first.Run(Set("other", ""));
+        }
+
+        first.Save();
+        var good = (await ReadHistoryAsync()).Single(value => Encoding.UTF8.GetString(value.Value) == "good");
+
+        Assert.Equal(3, (await FindAsync(new RestoreTarget(Time: good.Time))).Moment.Revision);
+    }
+
+    [Fact]
+    public void A_time_that_has_lost_digits_names_no_revision()
+    {
+        for (var revision = 0L; revision < 20_000; revision++)
+        {
+            var time = MarkedTime.Of(Start, revision);
+
+            Assert.Equal(Start, MarkedTime.WithoutMark(time));
+            Assert.Equal([revision], MarkedTime.RevisionsOf(time, after: revision - 100, upTo: revision + 100));
+            Assert.True(MarkedTime.HasMark(time));
+            Assert.False(MarkedTime.HasMark(time.AddTicks(-(time.Ticks % TimeSpan.TicksPerMicrosecond))));
+        }
+    }
+
+    private static RestoreTarget At(double seconds) => new(Time: Start.AddMilliseconds(Math.Round(1000 * seconds)));
+
+    private void Write(TransactionStep step)
+    {
+        first.Run(step);
+        second.Run(step);
+    }
+
+    private void Save(int times)
+    {
+        for (var moment = 0; moment < times; moment++)
+        {
+            first.Save();
+            second.Save();
+        }
+    }
+
+    private async Task<List<PastValue>> ReadHistoryAsync() =>
+        await new KeyPast(new BackupDisk(directory.Path), await ReadAsync(directory.Path), Bytes("price"), static _ => { })
+            .ReadAsync(default).ToListAsync();
+
+    private async Task<RestorePoint> FindAsync(RestoreTarget target, bool isOneKey = true) =>
+        new MomentFinder(new BackupDisk(directory.Path), await ReadAsync(directory.Path), static _ => { })
+        {
+            UndoneKeys = new(Bytes("price"), isOneKey),
+        }.Find(target);
+}

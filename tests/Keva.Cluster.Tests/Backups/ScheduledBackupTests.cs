@@ -46,6 +46,7 @@ public sealed class ScheduledBackupTests(ITestOutputHelper output) : IDisposable
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: SettingsFor(target));
         var node = cluster.Nodes[0];
         await AssertWarnsAndServesAsync(node, "does not exist");
+        Assert.Contains("does not exist", (await node.OperateAsync("backup", "history", "a")).Errors, StringComparison.Ordinal);
         Directory.CreateDirectory(target);
         await WaitForBackupsAsync(node, count: 1);
 

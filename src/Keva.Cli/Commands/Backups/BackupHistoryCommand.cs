@@ -77,6 +77,11 @@ internal static class BackupHistoryCommand
 
         var exitCode = await PrintAsync(files, disk.ClusterId, key, output, cancellation);
         files.Warn(disk.Losses);
+        if (exitCode != ExitCode.Ok)
+        {
+            files.Warn([ClusterListing.OnlyOwnFiles]);
+        }
+
         return exitCode;
     }
 

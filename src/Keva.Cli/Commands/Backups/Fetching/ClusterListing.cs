@@ -6,6 +6,10 @@ namespace Keva.Cli.Commands.Backups.Fetching;
 /// <param name="Began">When the command began to ask.</param>
 internal sealed record ClusterListing(IReadOnlyList<MemberListing> Members, DateTimeOffset Began)
 {
+    /// <summary>Why the members' files may not reach back far enough, as after a rollout under new names.</summary>
+    public const string OnlyOwnFiles = "each member gives only the files that it has saved itself, under its present name. "
+        + "To use the files of former nodes, name their backup directory, or a copy of it, in this command";
+
     /// <summary>Whether some member's files have every write that was answered before <see cref="Began"/>.</summary>
     public bool IsCurrent => Members.Any(member => member.IsCurrent);
 
@@ -58,7 +62,7 @@ internal sealed record ClusterListing(IReadOnlyList<MemberListing> Members, Date
             return "the nodes have no complete backup yet. 'keva cluster status' shows the state of their backups";
         }
 
-        return "the nodes save no backups. For the future, set backup.directory and backup.changes = true on the nodes, and restart them";
+        return "the nodes save no backups. For the future, name a directory in their setting backup.directory, and restart them";
     }
 
     /// <summary>

@@ -59,9 +59,10 @@ internal static class ClusterMoment
         {
             return await files.BuildAsync(cluster, last.Name, target, Restart, destination);
         }
-        catch (UnrestorableException) when (listing.Lag is not null)
+        catch (UnrestorableException refusal) when (refusal.IsUncovered || listing.Lag is not null)
         {
-            files.Warn([listing.Lag]);
+            string?[] causes = [listing.Lag, refusal.IsUncovered ? ClusterListing.OnlyOwnFiles : null];
+            files.Warn(causes.OfType<string>());
             throw;
         }
 

@@ -16,6 +16,7 @@ internal sealed class MemberFiles
     private const int NotFound = 404;
     private const int NoDirectory = 412;
     private const int NotImplemented = 501;
+    private const int Unavailable = 503;
     private const int MaxListBytes = 64 << 20;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
@@ -23,6 +24,7 @@ internal sealed class MemberFiles
     private readonly string? clusterId;
     private readonly string address;
     private readonly Queue<Requester> ownAddresses = new();
+    private readonly Requester withoutRetries;
     private Requester route;
     private bool isRelayed = true;
 
@@ -32,6 +34,7 @@ internal sealed class MemberFiles
         clusterId = view.ClusterId;
         address = member.HttpAddress;
         route = connection.ForCluster(Timeout);
+        withoutRetries = connection.ForCluster(Timeout, asksOnce: true);
 
         // Behind a forwarded port, only the given address leads to the member.
         if (view.Node == member.Name)
@@ -46,6 +49,9 @@ internal sealed class MemberFiles
     }
 
     public string Name { get; }
+
+    /// <summary>The nodes' reason for giving no list so far, such as a missing directory; null if they have named none.</summary>
+    public string? Refusal { get; private set; }
 
     /// <summary>Returns null if the member has no backup directory.</summary>
     /// <exception cref="IOException">The member cannot answer.</exception>
@@ -66,7 +72,7 @@ internal sealed class MemberFiles
 
     private async Task<BackupFilesModel?> ListOnceAsync(CancellationToken cancellation)
     {
-        var answer = await AskAsync("/v1/backup/files?from=0", MaxListBytes, NoDirectory, cancellation);
+        var answer = await AskForListAsync(cancellation);
         if (answer.Status == NoDirectory)
         {
             return null;
@@ -81,21 +87,40 @@ internal sealed class MemberFiles
         return list;
     }
 
+    /// <summary>The retries may last longer than the caller waits, so a first attempt finds out why they are needed.</summary>
+    private async Task<NodeAnswer> AskForListAsync(CancellationToken cancellation)
+    {
+        var request = RequestOf("/v1/backup/files?from=0", MaxListBytes);
+        if (isRelayed)
+        {
+            try
+            {
+                return await withoutRetries.AskAsync(request, cancellation, NoDirectory);
+            }
+            catch (KevaException failure)
+            {
+                Refusal = failure.Status == Unavailable ? RequestFailure.ReasonOf(failure) : null;
+            }
+        }
+
+        return await route.AskAsync(request, cancellation, NoDirectory);
+    }
+
     /// <summary>A file's name contains its node and its cluster, and no other node gives that file.</summary>
     private async Task<ReadOnlyMemory<byte>> ReadOnceAsync(string file, long offset, CancellationToken cancellation)
     {
         var path = FormattableString.Invariant($"/v1/backup/files/{RequestText.Escape(file)}?offset={offset}");
 
         // Without a relay, a balancer may have chosen another node. That says nothing about the file.
-        var answer = await AskAsync(path, BackupFiles.MaxChunkBytes, expected: isRelayed ? NotFound : 0, cancellation);
+        var answer = await route.AskAsync(RequestOf(path, BackupFiles.MaxChunkBytes), cancellation, expected: isRelayed ? NotFound : 0);
         return answer.Status == NotFound ? default : answer.Body;
     }
 
-    private ValueTask<NodeAnswer> AskAsync(string path, int maxBytes, int expected, CancellationToken cancellation)
+    private NodeRequest RequestOf(string path, int maxBytes)
     {
         // Release 1.2 refuses the parameter, so it never answers with its own files instead.
         var target = isRelayed ? $"{path}&node={RequestText.Escape(Name)}" : path;
-        return route.AskAsync(new NodeRequest("backup", HttpMethod.Get, target) { MaxAnswerBytes = maxBytes }, cancellation, expected);
+        return new NodeRequest("backup", HttpMethod.Get, target) { MaxAnswerBytes = maxBytes };
     }
 
     private async Task<T> TryRoutesAsync<T>(Func<Task<T>> ask)

@@ -36,9 +36,11 @@ internal static class ChangeSteps
     public static async Task<JsonElement[]> SpansAsync(string directory)
     {
         var listed = await KevaProcess.RunAsync("backup", "list", directory, "--format", "json");
-        Assert.True(listed.ExitCode == 0, listed.Errors);
+        Assert.True(listed.Output.Length > 0, listed.Errors);
         var clusters = JsonSerializer.Deserialize<JsonElement>(listed.Output).GetProperty("clusters").EnumerateArray();
-        return [.. clusters.SelectMany(cluster => cluster.GetProperty("spans").EnumerateArray())];
+        JsonElement[] spans = [.. clusters.SelectMany(cluster => cluster.GetProperty("spans").EnumerateArray())];
+        Assert.Equal(spans.Length > 0 ? 0 : 1, listed.ExitCode);
+        return spans;
     }
 
     public static async Task<bool> HasRevisionAsync(string directory, long revision) =>

@@ -98,8 +98,15 @@ public sealed partial class ReplaceTests(ITestOutputHelper output) : IDisposable
         Assert.Matches("(?s)change.*Shipping.*delete.*ShippingWeight", preview.Output);
         await node.DoAsync([.. restore, "--key", "Shipping", "--yes", "--save", directory.Sub("1")]);
         Assert.Equal("old new", await GetAsync(node, "Shipping", "ShippingWeight"));
-        Assert.Matches("nothing was restored.*'Shiping'", await node.DoAsync([.. restore, "--key", "Shiping"]));
-        Assert.Matches("nothing was restored.*'ship'", await node.DoAsync([.. restore, "--prefix", "ship", "--replace"]));
+        string[][] mistakes = [["--key", "Shiping"], ["--prefix", "ship", "--replace"], ["--key", "Shiping", "--missing"]];
+        foreach (var mistake in mistakes)
+        {
+            var refused = await node.OperateAsync([.. restore, .. mistake]);
+            Assert.Equal(1, refused.ExitCode);
+            Assert.Matches($"nothing was restored.*'{mistake[1]}'", refused.Errors);
+        }
+
+        Assert.Empty(await SpansAsync(Directory.CreateDirectory(directory.Sub("empty")).FullName));
 
         moment = await PutAsync(node, "a/renewed", "old", "?ttl=1s");
         await PutAsync(node, "a/renewed", "new", "?ttl=1h");

@@ -11,7 +11,7 @@ internal static class BackupListCommand
 {
     private const string Description = """
         Shows the backups in a directory, and the spans of time that can be restored. Needs no node. The command checks all change files,
-        but only the beginning of each backup.
+        but only the beginning of each backup. Exits with 1 if no moment can be restored.
 
         Example:
           keva backup list /backup/keva
@@ -31,7 +31,13 @@ internal static class BackupListCommand
                 directory.ClearProgress();
                 var text = clusters.Length == 0 ? "no backups" : string.Join("\n\n", clusters.Select(ToText));
                 format.Read(parsed).Print(new BackupListOutput(clusters), CliJson.Default.BackupListOutput, text);
-                return ExitCode.Ok;
+                if (clusters.Any(cluster => cluster.Spans.Count > 0))
+                {
+                    return ExitCode.Ok;
+                }
+
+                Terminal.Error("the directory has no complete backup, so no moment can be restored");
+                return ExitCode.Failure;
             },
             cancellation));
         return list;

@@ -57,8 +57,7 @@ internal sealed class PrefixReplacement(NodeConnection connection, BackupInput i
         await plan.CompareAsync(backup, cluster, cancellation);
         if (plan.Count == 0)
         {
-            // This is no failure: the second run of an undo that only deletes keys finds nothing, too.
-            return plan.HasFoundKeys ? Describe(plan) : DescribeAbsence(backup);
+            return plan.HasFoundKeys ? Describe(plan) : throw new IOException(DescribeAbsence(backup));
         }
 
         Preview(plan);
@@ -127,8 +126,8 @@ internal sealed class PrefixReplacement(NodeConnection connection, BackupInput i
         + (plan.Spared > 0 ? Text($"; {plan.Spared} stay, because they belong to sessions or are left out of the changes") : "");
 
     private string DescribeAbsence(OpenBackup backup) => Keys.IsOneKey
-        ? $"nothing was restored: neither {backup.Name} nor the cluster has the key {Keys}. Check its spelling, or use --prefix"
-        : $"nothing was restored: neither {backup.Name} nor the cluster has a key that begins with {Keys}. Check its spelling";
+        ? $"neither {backup.Name} nor the cluster has the key {Keys}. Check its spelling, or use --prefix"
+        : $"neither {backup.Name} nor the cluster has a key that begins with {Keys}. Check its spelling";
 
     private async Task<bool> ConfirmAsync(CancellationToken cancellation)
     {

@@ -391,8 +391,8 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="toRevision">
-    /// The revision of the version; null for the last one that differs from the present value. That is a deletion if the key did not exist
-    /// before it got this value.
+    /// The revision of the version; null for the last value that differs from the present one. If the key was created with its present
+    /// value, and has no other value, the call then deletes the key.
     /// </param>
     /// <param name="ifRevision">The revision of the key's last change or deletion; 0 if the key must not exist, and null for any.</param>
     /// <param name="cancellationToken">Cancels the call. The write may still happen.</param>

@@ -143,7 +143,7 @@ public sealed class UndoStoryTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_revert_undoes_a_repeated_deployment_and_a_revert_that_deletes_names_the_last_different_value()
+    public async Task One_revert_undoes_a_repeated_deployment_even_if_that_deletes_its_keys_first_and_deletes_only_a_new_key()
     {
         await using var keva = new KevaClient(new KevaClientOptions { Addresses = Node.Url, Token = helper });
         for (var deployment = 0; deployment < 20; deployment++)
@@ -154,20 +154,18 @@ public sealed class UndoStoryTests(ITestOutputHelper output) : IAsyncLifetime
         var undone = await RunAsync(helper, "revert", "settings/mail");
         Assert.Equal((0, ""), (undone.ExitCode, undone.Errors));
         await FollowsAsync(Good, price: null);
-        var good = (await keva.GetHistoryAsync("settings/mail").FirstAsync()).Revision;
         for (var deployment = 0; deployment < 20; deployment++)
         {
             await keva.DeletePrefixAsync("settings/");
             await keva.SetAsync("settings/mail", Broken);
         }
 
-        var deleted = await RunAsync(helper, "revert", "settings/mail");
-
-        Assert.Equal(0, deleted.ExitCode);
-        Assert.Contains("has deleted the key", deleted.Errors, StringComparison.Ordinal);
-        Assert.Contains($"keva kv revert settings/mail --to {good}", deleted.Errors, StringComparison.Ordinal);
-        Assert.Equal(0, (await RunAsync(helper, "revert", "settings/mail", "--to", $"{good}")).ExitCode);
+        Assert.Equal(0, (await RunAsync(helper, "revert", "settings/mail")).ExitCode);
         await FollowsAsync(Good, price: null);
+
+        await keva.SetAsync("settings/new", "1");
+        Assert.Equal(0, (await RunAsync(helper, "revert", "settings/new")).ExitCode);
+        Assert.Null(await keva.GetAsync("settings/new"));
     }
 
     [Fact]
@@ -213,6 +211,9 @@ public sealed class UndoStoryTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task The_dashboard_skips_repeated_values_and_asks_before_a_revert_deletes_the_key()
     {
         await using var keva = new KevaClient(new KevaClientOptions { Addresses = Node.Url, Token = helper });
+
+        // Without the good value, the deletion is the only earlier state.
+        await RunAsync(admin, "versions", "purge", "settings/mail");
         await keva.DeleteAsync("settings/mail");
         await keva.SetAsync("settings/mail", Broken);
         await keva.SetAsync("settings/mail", Broken);

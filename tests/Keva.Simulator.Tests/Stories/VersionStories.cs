@@ -150,12 +150,45 @@ public sealed class VersionStories
         Assert.Equal((null, "broken"), (Revert(), node.Get("s/a")));
         var deletion = node.Call("delete", all => all.Keys.DeleteAsync(Bytes("s/a"))).Revision;
         Assert.Equal((null, "broken"), (Revert(isExpected: page => page.DeletedAt == deletion), node.Get("s/a")));
-        Assert.Equal((null, null), (Revert(), node.Get("s/a")));
+        Assert.Equal((null, "before the rule"), (Revert(), node.Get("s/a")));
+        Assert.Equal((null, null), (Revert(deletion), node.Get("s/a")));
         Assert.Equal((null, "before the rule"), (Revert(first), node.Get("s/a")));
 
         KevaFailure? Revert(long to = HistoryQuery.Previous, Func<HistoryPage, bool>? isExpected = null) => node.Call("revert", all =>
             As(all, "bob", "write:s/*").History.RevertAsync(Bytes("s/a"), to, isExpected ?? (_ => true), default)).Outcome.Error;
     });
+
+    /// <param name="steps">Each word is a value to set, or one of the other steps.</param>
+    /// <param name="result">The value after the revert, or else what the revert has done.</param>
+    [Theory]
+    [InlineData("keep good delete broken", "good")]
+    [InlineData("good keep delete broken delete broken broken", "good")]
+    [InlineData("keep new", "deleted")]
+    [InlineData("keep new new", "deleted")]
+    [InlineData("keep new delete new", "deleted")]
+    [InlineData("old keep old", "refused")]
+    [InlineData("keep good broken purge broken", "refused")]
+    public void A_revert_deletes_only_a_key_that_was_created_with_its_only_value(string steps, string result) =>
+        Story.Run(new(Nodes: 1), cluster =>
+        {
+            var node = cluster.Leader;
+            foreach (var step in steps.Split(' '))
+            {
+                Action act = step switch
+                {
+                    "keep" => () => Keep(node, "s/"),
+                    "delete" => () => node.Call("delete", all => all.Keys.DeleteAsync(Bytes("s/a"))),
+                    "purge" => () => node.Operate("purge", async all => (await all.Versions.PurgeAsync(Bytes("s/a"), false)).Failure),
+                    _ => () => node.Set("s/a", step),
+                };
+                act();
+            }
+
+            var refusal = node.Call("revert", all => all.History.RevertAsync(Bytes("s/a"), HistoryQuery.Previous, _ => true, default))
+                .Outcome.Error;
+
+            Assert.Equal(result, refusal?.Error == KevaError.NotFound ? "refused" : node.Get("s/a") ?? "deleted");
+        });
 
     [Theory]
     [InlineData("key")]

@@ -1,8 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Keva.Cli.Commands.Shell;
 using Keva.Cli.Outputs;
-using Keva.Client;
 using Keva.Client.Requests;
 
 namespace Keva.Cli.Commands.Keys;
@@ -11,10 +9,10 @@ namespace Keva.Cli.Commands.Keys;
 internal static class KvRevertCommand
 {
     private const string Description = """
-        Returns a key to its last version that differs from the present value. A deleted key comes back.
-        This is an ordinary write, which makes a new version, so a second revert undoes the first. If the key did not exist before it got
-        its present value, the revert deletes the key; in a terminal, it asks first. Exits with 4 if the version is not kept, and with 5 if
-        somebody else has changed the key meanwhile.
+        Returns a key to its last value that differs from the present one, even if the key was deleted in between. A deleted key comes
+        back. This is an ordinary write, which makes a new version. If the key was created with its present value, and has no other
+        value, the revert deletes the key; in a terminal, it asks first. Exits with 4 if the version is not kept, and with 5 if somebody
+        else has changed the key meanwhile.
         Example:
           keva kv revert settings/price
           keva kv revert settings/price --to 42 --if-revision 57
@@ -34,17 +32,15 @@ internal static class KvRevertCommand
     private static async Task<int> RunAsync(
         NodeConnection connection, string key, long? to, long? ifRevision, CommandOutput output, CancellationToken cancellation)
     {
-        var versions = new VersionRequests(connection.Requester);
-        var plan = await versions.PlanRevertAsync(key, to, cancellation);
+        var plan = await new VersionRequests(connection.Requester).PlanRevertAsync(key, to, cancellation);
         if (!plan.IsAt(ifRevision))
         {
             return ReportChange();
         }
 
         // With --to, the user has chosen the deletion.
-        var advice = plan.Deletes && to is null ? await AdviseAsync(versions, key, plan, cancellation) : null;
         var canAsk = !Console.IsInputRedirected && !Console.IsErrorRedirected;
-        if (advice is not null && canAsk && !await ConfirmAsync(advice, cancellation))
+        if (plan.Deletes && to is null && canAsk && !await ConfirmAsync(cancellation))
         {
             Terminal.Error("nothing was changed");
             return ExitCode.Usage;
@@ -60,43 +56,12 @@ internal static class KvRevertCommand
             new RevertOutput(key, revision, plan.Target.Revision, plan.Deletes),
             CliJson.Default.RevertOutput,
             Text($"revision {revision}: '{Terminal.OneLine(key)}' {state} at revision {plan.Target.Revision}"));
-        if (advice is not null && !canAsk)
-        {
-            Terminal.Error($"the revert has deleted the key, because the key did not exist before it got its last value. {advice}");
-        }
-
         return ExitCode.Ok;
     }
 
-    /// <summary>Names the command that returns to the last value other than the present one.</summary>
-    private static async Task<string> AdviseAsync(VersionRequests versions, string key, RevertPlan plan, CancellationToken cancellation)
-    {
-        KevaVersion? present = null;
-        await foreach (var version in versions.ListAsync(VersionRequests.OfKey(key), cancellation))
-        {
-            if (version.Revision > plan.Current || version is not { Kind: KevaChangeKind.Set, IsTooLarge: false })
-            {
-                continue;
-            }
-
-            if (version.Revision == plan.Current)
-            {
-                present = version;
-            }
-            else if (present is null || !version.Value.Span.SequenceEqual(present.Value.Span))
-            {
-                var quoted = Terminal.OneLine(ShellWords.Quote(key));
-                return Text($"For the last different value: keva kv revert {quoted} --to {version.Revision}");
-            }
-        }
-
-        return "No different value of the key is kept";
-    }
-
-    private static async Task<bool> ConfirmAsync(string advice, CancellationToken cancellation)
+    private static async Task<bool> ConfirmAsync(CancellationToken cancellation)
     {
         await Console.Error.WriteLineAsync("This revert deletes the key, because the key did not exist before it got its present value.");
-        await Console.Error.WriteLineAsync(advice);
         await Console.Error.WriteAsync("To delete the key now, type yes: ");
         var answer = await Task.Run(Console.ReadLine, CancellationToken.None).WaitAsync(cancellation);
         return answer?.Trim() is "yes";

@@ -119,16 +119,34 @@ internal sealed class VersionHistory(IKeyStore keys, IKeyStore unguarded, Access
     private static bool IsOnPage(KeyVersion version, HistoryQuery query) =>
         query.After is null || NewestFirst.Compare(version, query.After) > 0;
 
-    /// <summary>Finds the newest version that differs from the key's present state.</summary>
-    private static KeyVersion? FindPrevious(List<KeyVersion> newestFirst, ReadOutcome read)
+    /// <summary>
+    /// Finds the version to which a revert returns: the last value that differs from the present one. Only if the key has no other value,
+    /// and was created with the present one, that version is a deletion.
+    /// </summary>
+    private async Task<(KeyVersion? Version, KevaFailure? Error)> FindPreviousAsync(List<KeyVersion> newestFirst, ReadOutcome read)
     {
         if (!read.Found)
         {
-            return newestFirst.Find(version => version.Kind == KeyChangeKind.Set);
+            return (newestFirst.Find(version => version.Kind == KeyChangeKind.Set), null);
         }
 
-        // A script may have written the present value several times.
-        return newestFirst.Find(version => version.Revision < read.ModRevision && !HasValue(version, read.Value));
+        // A deployment may have deleted the key, and written the present value, several times.
+        var earlier = newestFirst.FindAll(version => version.Revision < read.ModRevision && !HasValue(version, read.Value));
+        if (earlier.Count > 0)
+        {
+            return (earlier.Find(version => version.Kind == KeyChangeKind.Set) ?? earlier[0], null);
+        }
+
+        // Without an author and a time, a version only stands in for a write that the rule has not seen.
+        var oldest = newestFirst[^1];
+        if (oldest is { Author: null, Time: 0 })
+        {
+            return (null, null);
+        }
+
+        var page = await unguarded.ListAsync(new KeyRange { Prefix = oldest.Key, Limit = 1 }, ReadConsistency.Stale);
+        var isCreation = page.Keys.Any(key => key.Key.Span.SequenceEqual(oldest.Key.Span) && key.CreateRevision == oldest.Revision);
+        return (isCreation ? new KeyVersion(oldest.Key, oldest.Revision - 1, KeyChangeKind.Deleted) : null, page.Error);
     }
 
     private async Task<HistoryPage> ReadKeyAsync(HistoryQuery query)
@@ -161,13 +179,23 @@ internal sealed class VersionHistory(IKeyStore keys, IKeyStore unguarded, Access
 
         all.Sort(NewestFirst);
         var isDeleted = !read.Found && all.Count > 0 && all[0].Kind != KeyChangeKind.Set;
-        var previous = FindPrevious(all, read)?.Revision;
-        var wanted = query.Revision == HistoryQuery.Previous ? previous : query.Revision;
-        var chosen = all.Where(version => IsOnPage(version, query) && (wanted == 0 || version.Revision == wanted));
-        return PageOf(chosen, query, read.StoreRevision) with
+        var (previous, error) = await FindPreviousAsync(all, read);
+        if (error is not null)
+        {
+            return new HistoryPage(error);
+        }
+
+        // The state before a key's creation is no version of the list, but a caller can ask for it.
+        var chosen = all.Where(version => query.Revision == 0 || version.Revision == query.Revision);
+        if (previous is not null && query.Revision != 0 && (query.Revision == HistoryQuery.Previous || query.Revision == previous.Revision))
+        {
+            chosen = [previous];
+        }
+
+        return PageOf(chosen.Where(version => IsOnPage(version, query)), query, read.StoreRevision) with
         {
             Current = read.Found ? read.ModRevision : 0,
-            Previous = previous,
+            Previous = previous?.Revision,
             DeletedAt = isDeleted ? all[0].Revision : null,
         };
     }

@@ -157,7 +157,7 @@ export class Versions {
   #createRow(version) {
     const isOfKey = this.#entry !== null;
     const isPresent = version.revision === this.#current;
-    const equalsPresent = this.#current !== 0 && version.revision > this.#previous;
+    const equalsPresent = this.#current !== 0 && version.change === 'set' && version.revision > this.#previous;
     const buttons = isOfKey
       ? [button('Difference', 'difference', () => this.#compare(String(this.#before(version)?.revision ?? 0), String(version.revision)))]
       : [button('Open', 'open', () => this.#onSelect(entryOf(version)))];

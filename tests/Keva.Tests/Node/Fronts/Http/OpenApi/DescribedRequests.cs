@@ -100,7 +100,7 @@ internal static class DescribedRequests
         new("PUT", "/v1/versions", 400, """{"prefix":"other/","count":1}"""),
         new("PUT", "/v1/versions", 412, """{"prefix":"kept/below/"}"""),
         new("PUT", StorageEndpoint.PathPrefix + "kept/a", 200, "1"),
-        new("POST", "/v1/storage/revert?key=kept/a", 404),
+        new("POST", "/v1/storage/revert?key=kept/never", 404),
         new("DELETE", StorageEndpoint.PathPrefix + "kept/a", 200),
         new("POST", "/v1/storage/revert?key=kept/a", 412, "", ("If-Match", "*")),
         new("POST", "/v1/storage/revert?key=kept/a", 400, "", ("Idempotency-Key", "twice")),

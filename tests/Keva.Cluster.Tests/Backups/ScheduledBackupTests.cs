@@ -94,7 +94,7 @@ public sealed class ScheduledBackupTests(ITestOutputHelper output) : IDisposable
     }
 
     private static string[] SettingsFor(string target) =>
-        [$"backup.directory={target}", "backup.interval=1s", "backup.keep=1", "warnings.low-disk-bytes=0B"];
+        [$"backup.directory={target}", "backup.interval=1s", "backup.keep=1", "backup.changes=off", "warnings.low-disk-bytes=0B"];
 
     private static string[] BackupsIn(string target) => [.. Directory.GetFiles(target, "*.backup").Order(StringComparer.Ordinal)];
 

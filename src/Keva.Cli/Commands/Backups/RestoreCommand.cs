@@ -12,12 +12,12 @@ internal static class RestoreCommand
         To undo a mistake, name a moment with --until, and the keys with --key, or with --prefix and --replace. The command makes these
         keys what they were: it also overwrites and deletes keys. It shows which, asks, and first saves the present keys to a file. Stop
         the programs that write these keys before. It frees room first, so it also works at a quota and in a full store.
-        'keva backup history' shows when a key has changed.
+        'keva backup history' prints a revision and a time beside each value of a key, and either one selects that value. If another time
+        is too close to a change of the keys, the command refuses, and offers the revisions.
 
-        An undo fetches the backups and changes that it needs from the nodes, through any one address. The nodes need backup.directory and
-        backup.changes. The token needs the right 'backup', and the right to write these keys. If you name a backup directory or a backup
-        file, the command reads that instead, and the right to write is enough. All other forms need a file, or a directory and --until
-        (see 'keva backup list').
+        An undo fetches the backups and changes that it needs from the nodes, through any one address. The token needs the right 'backup',
+        and the right to write these keys. If you name a backup directory or a backup file, the command reads that instead, and the right
+        to write is enough. All other forms need a file, or a directory and --until (see 'keva backup list').
 
         With --missing, the command only writes the keys that a running cluster lacks: all of them, those with the --prefix, or those of the
         --space. Keys that clients have deleted since the backup return, too.

@@ -21,7 +21,7 @@ internal static class FollowCommand
 {
     private const string Description = """
         Keeps a copy of the cluster's backups and changes in a directory of this machine. Run it on another machine than the nodes, with
-        a token that has the right 'backup'. The nodes need backup.directory. With backup.changes, the copy is at most 4 s old.
+        a token that has the right 'backup'. Unless backup.changes is off on the nodes, the copy is at most 4 s old.
         'keva restore' reads the directory at any time. The command deletes old copies by its own limits, and never because a node lacks
         them. It reports to the cluster, which warns if the copy gets too old. 'keva backup retire' ends those warnings.
 

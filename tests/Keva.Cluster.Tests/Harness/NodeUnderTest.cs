@@ -97,12 +97,14 @@ internal sealed class NodeUnderTest(
             : ["--keva-address", PeerAddress, "--user-address", string.Create(CultureInfo.InvariantCulture, $"{Address}:{UserPort}")];
         string[] seeds = Seeds.Count > 0 ? ["--join", string.Join(',', Seeds)] : [];
         string[] etcd = EtcdAddress is { } address ? ["--etcd-address", address] : [];
-        string[] founding = HasNewClusterOption && Program is null ? ["--new-cluster"] : [];
+        var isPresentRelease = Program is null || Program == KevaProcess.OrdinaryPath || Program == KevaProcess.NativePath;
+        var defaults = SmallFiles.Concat(isPresentRelease ? NoBackups : []);
+        string[] founding = HasNewClusterOption && isPresentRelease ? ["--new-cluster"] : [];
         HasNewClusterOption = false;
         process = KevaProcess.Start(
             [
                 "start", "--node-identity", Name, "--working-directory", DataDirectory, .. place, .. seeds, .. founding, .. etcd,
-                .. SmallFiles.Concat(Program is null ? NoBackups : []).Concat(own).Concat(moreSettings).SelectMany(setting => new[] { "--set", setting }),
+                .. defaults.Concat(own).Concat(moreSettings).SelectMany(setting => new[] { "--set", setting }),
             ],
             openFiles: OpenFiles,
             environment: Environment,

@@ -42,7 +42,7 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
 
     private readonly SavedChain[] chains = SavedChain.AllOf(disk, cluster, onFrame);
 
-    /// <summary>The keys of an undo; null for any other restore. An undo refuses a time that is too close to a change of its keys.</summary>
+    /// <summary>A time that is too close to a change of these keys is refused. Null for a restore that is no undo.</summary>
     public UndoneKeys? UndoneKeys { get; init; }
 
     /// <exception cref="UnrestorableException">The files lack that state, or contradict each other.</exception>

@@ -50,7 +50,7 @@ internal sealed class TimeSearch
         .Where(state => IsClose(state) || !readings.Exists(other => other.Node == state.Node && other.Moment.Time > state.Moment.Time))
         .DistinctBy(state => (state.Node, state.Moment));
 
-    /// <summary>The highest revision that the cluster may have had at the time, by any node's clock; 0 if no chain proves the time.</summary>
+    /// <summary>The highest revision that the cluster may have had at the time, by any clock; 0 if no chain proves the time.</summary>
     public long HighestPossible => readings.Where(state => state.Proves(time))
         .Select(state => time > state.CurrentUntil && state.Next is { } next ? next.Revision : state.Moment.Revision)
         .DefaultIfEmpty()

@@ -134,7 +134,7 @@ internal sealed class BackupBudget
         }
     }
 
-    /// <summary>The newest items are the last complete backup, and a later partial one. Before those, the changes wait for a backup.</summary>
+    /// <summary>The newest items are the last complete backup and a later partial one, or the changes that await a backup.</summary>
     private void AddOwn(OwnFiles own)
     {
         var items = ItemsOf(own).Where(item => item.Backup?.Extension != BackupName.Unfinished).ToList();

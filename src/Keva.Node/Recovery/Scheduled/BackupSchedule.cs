@@ -22,7 +22,7 @@ internal sealed record BackupSchedule(BackupSettings Settings)
     /// <summary>Whether the schedule knows the backups from before the node's start.</summary>
     public bool HasListing { get; private init; }
 
-    /// <summary>Whether the node's own folder has no backup yet. Only the writes after that backup can be undone, so it is urgent.</summary>
+    /// <summary>Whether the node's own folder has no backup yet. That backup is urgent: only later writes can be undone.</summary>
     public bool IsFirstDue => Settings.IsOwnFolder && LastComplete is null && !IsRetrying;
 
     private (BackupName Name, TimeSpan At)? LastComplete { get; init; }

@@ -14,7 +14,7 @@ internal sealed record BackupSettings(string Directory, TimeSpan Interval, int K
     /// <summary>The folder in the working directory that has the backups, unless the user names a directory.</summary>
     public const string OwnFolder = "backups";
 
-    /// <summary>Whether <see cref="Directory"/> is the <see cref="OwnFolder"/>. The node creates it, and keeps it within a budget.</summary>
+    /// <summary>Whether <see cref="Directory"/> is the <see cref="OwnFolder"/>. The node creates it, and gives it a budget.</summary>
     public bool IsOwnFolder { get; init; }
 
     public bool Changes { get; init; }

@@ -108,7 +108,10 @@ public sealed class BackupBudgetTests
         new BackupName(owner, number, DateTimeOffset.UnixEpoch.AddHours(number), extension).ToString();
 
     private static (string Name, long Bytes)[] FilesOf(string owner, int number) =>
-        [(new ChangeFileName(owner, number, Chain: 1, number, IsFinished: true).ToString(), 100 * MiB), (BackupOf(owner, number), 10 * MiB)];
+    [
+        (new ChangeFileName(owner, number, Chain: 1, number, IsFinished: true).ToString(), 100 * MiB),
+        (BackupOf(owner, number), 10 * MiB),
+    ];
 
     private BackupBudget BudgetOf(long freeBytes, long dataBytes = 0) =>
         new(files, Owner, new DiskUsage(freeBytes, SizeBytes: 200 * GiB, JournalBytes: 0, dataBytes), lowDiskBytes: GiB);

@@ -38,6 +38,14 @@ public sealed record KeyRange
     /// <summary>The revision at which the keys are listed; 0 for now.</summary>
     internal long Revision { get; init; }
 
+    /// <summary>
+    /// Whether the replicas keep the keys as they are at the page's revision, so that later pages can name it as <see cref="Revision"/>.
+    /// </summary>
+    internal bool KeepsMoment { get; init; }
+
+    /// <summary>Between nodes: lists only those records of a kept moment that the group has replaced or deleted since.</summary>
+    internal bool OnlyReplaced { get; init; }
+
     /// <summary>Between nodes: whether a group that has not reached <see cref="Revision"/> advances to it, instead of refusing.</summary>
     internal bool Advances { get; init; }
 

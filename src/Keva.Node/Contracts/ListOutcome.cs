@@ -28,6 +28,12 @@ public sealed record ListOutcome
 
     /// <summary>The answer to <see cref="KeyRange.WithCount"/>; null if the client did not ask.</summary>
     internal long? Count { get; init; }
+
+    /// <summary>The answer to <see cref="KeyRange.KeepsMoment"/>. A list with only one page is not kept.</summary>
+    internal bool IsKept { get; init; }
+
+    /// <summary>Between nodes: whether other groups may have further records of the kept moment, because keys have moved since.</summary>
+    internal bool LacksMovedKeys { get; init; }
 }
 
 /// <summary>A key on a page.</summary>

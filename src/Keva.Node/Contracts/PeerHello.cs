@@ -147,6 +147,9 @@ public enum NodeAbilities : ulong
     /// <summary>The node gives its backup files to members that relay them.</summary>
     BackupFiles = 8388608,
 
+    /// <summary>The node keeps the moment of a list for its later pages.</summary>
+    KeptMoments = 67108864,
+
     /// <summary>The capabilities of the first release that had this enum. Later capabilities are not included.</summary>
     Latest = AnonymousRights,
 }

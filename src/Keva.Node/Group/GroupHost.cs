@@ -58,6 +58,9 @@ internal sealed class GroupHost : IDisposable
 
     public IActorRef Gateway { get; }
 
+    /// <inheritdoc cref="StoreActorSetup.EmptyUntil"/>
+    public long EmptyUntil { get; init; }
+
     /// <summary>The content of the journal, from its loading until <see cref="Start"/>.</summary>
     public RecoveredLog? Log { get; private set; }
 
@@ -131,6 +134,7 @@ internal sealed class GroupHost : IDisposable
             Memory = memory,
             Revisions = setup.Revisions,
             ShowSpaces = publishSpaces,
+            EmptyUntil = EmptyUntil,
             Feed = setup.Feeds.Open(group.Value, () => views.Current switch
             {
                 { Quarantine: not null } => FeedState.Missing,

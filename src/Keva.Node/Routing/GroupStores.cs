@@ -22,6 +22,9 @@ internal sealed class GroupStores(
     /// <summary>Returns the store that watches keys in all groups together. It serves nothing else.</summary>
     public Func<KeyValueService>? Merges { get; init; }
 
+    /// <summary>Null if no list keeps its moment.</summary>
+    public MomentKeepers? Keepers { get; init; }
+
     /// <summary>Returns null if the wait for a route times out.</summary>
     public async ValueTask<IKeyStore?> GetAsync(RaftGroup group)
     {
@@ -38,6 +41,18 @@ internal sealed class GroupStores(
         await GetAsync(group) is { } store
             ? await store.ListAsync(range, consistency)
             : new ListOutcome { Error = KevaFailure.NoRoute, Served = consistency };
+
+    /// <summary>If the replica that gave the page lacks a kept moment, returns the page of a replica that has it.</summary>
+    public async Task<ListOutcome> OrFromOtherReplicaAsync(ListOutcome page, RaftGroup group, KeyRange range, ReadConsistency consistency)
+    {
+        if (page.Error?.Error != KevaError.Compacted || range is not { KeepsMoment: true, Revision: > 0 } || Keepers is null)
+        {
+            return page;
+        }
+
+        var other = await Keepers.AskOthersAsync(group, range, consistency);
+        return other is null ? page : other with { Served = page.Served, Age = page.Age };
+    }
 
     public Task<ReadOutcome> ReadRevisionAsync(RaftGroup group, ReadConsistency consistency) =>
         GetKeyAsync(group, SystemKeys.Spaces, consistency);

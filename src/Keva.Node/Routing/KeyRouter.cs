@@ -22,6 +22,7 @@ internal sealed class KeyRouter : IKeyStore
     private readonly Rerouting rerouting;
     private readonly StoredAnswers answers;
     private readonly Routes routes;
+    private readonly KeptList kept;
 
     /// <param name="timeout">How long a request waits for keys that are changing their group.</param>
     public KeyRouter(
@@ -38,6 +39,7 @@ internal sealed class KeyRouter : IKeyStore
         this.coordinator = coordinator;
         rerouting = new Rerouting(directory, timeout, clock);
         answers = new StoredAnswers(stores, directory, rerouting, clock);
+        kept = new KeptList(stores, directory);
         routes = new Routes(stores, directory, new TransactionRouter(stores, coordinator, answers, this));
     }
 
@@ -87,10 +89,16 @@ internal sealed class KeyRouter : IKeyStore
     public Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable) =>
         HasGroups ? ReadAsync(key, consistency) : stores.Main.GetAsync(key, consistency);
 
-    public Task<ListOutcome> ListAsync(KeyRange range, ReadConsistency consistency = ReadConsistency.Linearizable) =>
-        HasGroups && !SystemKeys.Contains(range.Prefix.Span)
-            ? ListAndCountAsync(range, consistency)
-            : stores.Main.ListAsync(range, consistency);
+    public Task<ListOutcome> ListAsync(KeyRange range, ReadConsistency consistency = ReadConsistency.Linearizable)
+    {
+        if (HasGroups && !SystemKeys.Contains(range.Prefix.Span))
+        {
+            return ListAndCountAsync(range, consistency);
+        }
+
+        range = WithPossibleMoment(range, consistency, directory.Table);
+        return range.KeepsMoment ? ListKeptInMainAsync(range, consistency) : stores.Main.ListAsync(range, consistency);
+    }
 
     public Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since = null, CancellationToken cancellation = default) =>
         SystemKeys.Contains(prefix.Span)
@@ -183,6 +191,16 @@ internal sealed class KeyRouter : IKeyStore
         return GroupRefusals.Explain(failure, directory.Table, key.Span);
     }
 
+    private KeyRange WithPossibleMoment(KeyRange range, ReadConsistency consistency, SpaceTable table) =>
+        range.KeepsMoment && !kept.CanKeep(range, consistency, table) ? range with { KeepsMoment = false } : range;
+
+    private async Task<ListOutcome> ListKeptInMainAsync(KeyRange range, ReadConsistency consistency)
+    {
+        var page = await stores.Main.ListAsync(range, consistency);
+        page = await stores.OrFromOtherReplicaAsync(page, RaftGroup.Main, range, ReadConsistency.Stale);
+        return await kept.CompleteAsync(range, page);
+    }
+
     private async Task<ListOutcome> ListAndCountAsync(KeyRange range, ReadConsistency consistency)
     {
         var listed = await rerouting.RetryAsync(() => ListOnceAsync(range, consistency), page => page.Error);
@@ -197,9 +215,13 @@ internal sealed class KeyRouter : IKeyStore
     private async Task<ListOutcome> ListOnceAsync(KeyRange range, ReadConsistency consistency)
     {
         var table = directory.Table;
+        range = WithPossibleMoment(range, consistency, table);
         var listed = await Routes.ListAsync(new MultiGroupList(stores, table, consistency), range);
-        return listed.Error is null && GroupsWithoutLayout.MayHaveMissedSpace(table, directory.Table)
-            ? listed with { Error = KevaFailure.WrongGroup }
-            : listed;
+        if (listed.Error is null && GroupsWithoutLayout.MayHaveMissedSpace(table, directory.Table))
+        {
+            return listed with { Error = KevaFailure.WrongGroup };
+        }
+
+        return range.KeepsMoment ? await kept.CompleteAsync(range, listed) : listed;
     }
 }

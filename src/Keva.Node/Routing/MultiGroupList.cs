@@ -30,6 +30,9 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
             return await ListAsync(range);
         }
 
+        // The revision of the first page is not known yet, and the list may end with that page. KeptList tells the groups later.
+        range = range with { KeepsMoment = range.KeepsMoment && range.Revision > 0 };
+
         // The groups of later pages count, too. Otherwise those pages could lack an acknowledged write at this revision.
         var names = table.Layout.OwnerOfAll(range.Prefix) is { } owner
             ? [owner]
@@ -123,10 +126,11 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
             ?? await stores.ListAsync(group, range, ReadPoint is null ? consistency : ReadConsistency.Stale);
         if (ReadPoint is null)
         {
-            return page;
+            return await stores.OrFromOtherReplicaAsync(page, group, range, ReadConsistency.Stale);
         }
 
         page = page.Error is null ? page : await stores.ListAsync(group, range, ReadConsistency.Linearizable);
+        page = await stores.OrFromOtherReplicaAsync(page, group, range, ReadConsistency.Stale);
         return page with { Served = consistency, Age = null };
     }
 

@@ -35,10 +35,10 @@ internal static class PageMerge
                 left.Name.Span.SequenceCompareTo(right.Name.Span)))
             .ToList();
 
-        // Remove duplicates: both Raft groups can have keys below the same folded prefix.
+        // Remove duplicates: both Raft groups can have keys below the same folded prefix, or the kept record of a key that has moved.
         for (var i = names.Count - 1; i > 0; i--)
         {
-            if (names[i].Key is null && names[i - 1].Key is null && names[i].Name.Span.SequenceEqual(names[i - 1].Name.Span))
+            if ((names[i].Key is null) == (names[i - 1].Key is null) && names[i].Name.Span.SequenceEqual(names[i - 1].Name.Span))
             {
                 names.RemoveAt(i);
             }
@@ -51,11 +51,34 @@ internal static class PageMerge
             Prefixes = [.. page.Where(entry => entry.Key is null).Select(entry => entry.Name)],
             Next = names.Count > limit ? page[^1].Name : end,
             Count = one.Count + other.Count,
+            LacksMovedKeys = one.LacksMovedKeys || other.LacksMovedKeys,
             Skipped = [.. one.Skipped.Union(other.Skipped, StringComparer.Ordinal)],
 
             // If the keys later come together, a watch from the lowest revision gets 410 instead of missing a change. The page of a
             // skipped group has no revision.
             StoreRevision = new[] { one.StoreRevision, other.StoreRevision }.Where(revision => revision > 0).DefaultIfEmpty().Min(),
         };
+    }
+
+    /// <summary>Ends the page after the key with which its keys and values exceed the size.</summary>
+    public static ListOutcome Cut(ListOutcome page, long maxBytes)
+    {
+        var bytes = 0L;
+        for (var i = 0; i < page.Keys.Count - 1; i++)
+        {
+            var last = page.Keys[i].Key;
+            bytes += last.Length + page.Keys[i].Value.Length;
+            if (bytes > maxBytes)
+            {
+                return page with
+                {
+                    Keys = [.. page.Keys.Take(i + 1)],
+                    Prefixes = [.. page.Prefixes.Where(prefix => prefix.Span.SequenceCompareTo(last.Span) < 0)],
+                    Next = last,
+                };
+            }
+        }
+
+        return page;
     }
 }

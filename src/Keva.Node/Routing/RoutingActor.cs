@@ -6,6 +6,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Group;
 using Keva.Node.Group.Feeds;
 using Keva.Node.Group.State;
+using Keva.Node.Group.Watching;
 using Keva.Node.Remoting;
 using Keva.Node.Routing.Forwarding;
 using Keva.Node.Routing.Legacy;
@@ -52,6 +53,8 @@ internal sealed class RoutingActor : ReceiveActor
         Receive<AskKeyUsage>(_ => Sender.Tell(new KeyUsageReport((long)(groups.Now() - openedAt).TotalSeconds, directory.Usage.All)));
         Receive<AskUsage>(message => _ = ReportUsageAsync(setup.Statistics.MeasureUsage).PipeTo(Sender));
         Receive<SumFolders>(request => OnSumFolders(request, setup));
+        Receive<KeepMoment>(moment => OnKeepMoment(moment, setup));
+        Receive<ListReplica>(request => OnListReplica(request, setup));
         Receive<BackupFileRequest>(request => _ = GiveBackupFilesAsync(request, setup.Statistics.GiveBackupFiles).PipeTo(Sender));
     }
 
@@ -64,13 +67,39 @@ internal sealed class RoutingActor : ReceiveActor
         BackupFileRequest request, Func<BackupFileRequest, Task<BackupFileAnswer>>? give) =>
         give is null ? new BackupFileAnswer(new KevaFailure(KevaError.NotReady, "This node is still starting.")) : await give(request);
 
+    private static SpaceRoute? FindRoute(uint group, SpaceDirectory directory) =>
+        directory.Table.All.FirstOrDefault(one => one.Group == group) is { } space ? directory.Find(space) : null;
+
+    // The keys may move while the list runs, so the groups that have none of them now keep the moment, too.
+    private static void OnKeepMoment(KeepMoment moment, RoundsSetup setup)
+    {
+        setup.FindStore()?.Tell(moment);
+        foreach (var space in setup.Directory.Table.All.Where(space => MovedKeys.MayHaveKeys(space.Prefix.Span, moment.Prefix.Span)))
+        {
+            setup.Directory.Find(space)?.Replica?.Store.Tell(moment);
+        }
+    }
+
+    private void OnListReplica(ListReplica request, RoundsSetup setup)
+    {
+        var route = FindRoute(request.Group, setup.Directory);
+        var ofSpace = route?.Replica is null ? null : route.Gateway;
+        if ((request.Group == RaftGroup.Main.Number ? setup.FindGateway() : ofSpace) is { } gateway)
+        {
+            gateway.Forward(request.Listing);
+        }
+        else
+        {
+            Sender.Tell(new ListOutcome { Error = KevaFailure.NoRoute });
+        }
+    }
+
     private void OnSumFolders(SumFolders request, RoundsSetup setup)
     {
-        var space = setup.Directory.Table.All.FirstOrDefault(one => one.Group == request.Group);
-        var replica = space is null ? null : setup.Directory.Find(space)?.Replica;
+        var replica = FindRoute(request.Group, setup.Directory)?.Replica;
         if ((request.Group == RaftGroup.Main.Number ? setup.FindStore() : replica?.Store) is { } store)
         {
-            store.Forward(new FolderScan(request.Prefix));
+            store.Forward(new FolderScan(request.Prefix, request.Revision));
         }
         else
         {

@@ -37,7 +37,8 @@ internal sealed class ServiceLayer
         deletions = new DeletionLog(setup.AccessLogger);
         var keys = OpenKeys(groups);
         var usage = new NodeUsage(setup.Clock, setup.Memory.Budgets.MaxWatches, setup.AccessLogger);
-        (UsageSurvey, FolderSurvey) = (new(setup, usage), new(setup));
+        UsageSurvey = new(setup, usage);
+        FolderSurvey = new(setup, keys);
         setup.Statistics.MeasureUsage = UsageSurvey.MeasureAsync;
         BackupFileRelay = new BackupFileRelay(setup.Actors, setup.Views, setup.Clock);
         Services = new Services
@@ -78,6 +79,8 @@ internal sealed class ServiceLayer
 
     private IActorRef? FindMerges() => setup.Actors.TryGet<WatchMergeActor>(out var merges) ? merges : null;
 
+    private IActorRef? FindForwarder() => setup.Actors.TryGet<ForwarderActor>(out var forwarder) ? forwarder : null;
+
     private IActorRef? FindSuccessor() => setup.Spaces.Features.UsesClock && !setup.Views.Current.IsStopping ? FindMerges() : null;
 
     private GroupStores OpenGroups(RequestsUnderWay? requests) => new(
@@ -97,6 +100,7 @@ internal sealed class ServiceLayer
         })
     {
         Merges = () => Open(FindMerges() ?? gateway),
+        Keepers = new MomentKeepers(FindForwarder, setup.Views, setup.Clock),
     };
 
     private CheckedStore OpenKeys(GroupStores groups)

@@ -15,7 +15,7 @@ internal readonly struct HeldReads(Hold? hold, ReadConsistency consistency)
     public bool MustWait(ReadOnlySpan<byte> key, long revision = 0) => IsHeld(key) && IsPastHold(revision);
 
     public bool MustWait(KeyRange range, ListOutcome page) =>
-        !range.IsEstimate
+        range is { IsEstimate: false, OnlyReplaced: false }
         && hold?.Overlaps(range.Prefix.Span) == true
         && (IsPastHold(range.Revision) || (range.Revision == 0 && page.Error is not null));
 

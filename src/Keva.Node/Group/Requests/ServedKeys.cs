@@ -16,7 +16,7 @@ internal readonly struct ServedKeys(SpaceTable table, GatewayOptions options)
 
     public bool Contain(KeyRange range, ListOutcome page)
     {
-        if (range.IsEstimate || SystemKeys.Contains(range.Prefix.Span))
+        if (range.IsEstimate || range.OnlyReplaced || SystemKeys.Contains(range.Prefix.Span))
         {
             return true;
         }

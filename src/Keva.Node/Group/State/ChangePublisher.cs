@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Akka.Actor;
 using Keva.Node.Group.Checkpoints;
 using Keva.Node.State;
@@ -6,21 +7,20 @@ using Keva.Store;
 
 namespace Keva.Node.Group.State;
 
-/// <summary>Adds the changes of keys to the history, and sends them to the actor that serves watches.</summary>
-internal sealed class ChangePublisher(StoreActorSetup setup, CheckpointHistory history, IActorRef watching)
+/// <summary>Adds the changes of keys to the history and to the kept moments, and sends them to the actor that serves watches.</summary>
+internal sealed class ChangePublisher(StoreActorSetup setup, CheckpointHistory history, KeptMoments moments, IActorRef watching)
 {
     private long publishedRevision;
+    private bool historyHasPrevious;
 
     /// <summary>Starts the history with the changes that were loaded with the state.</summary>
     public void Start(StateMachine state)
     {
         state.SummarizeRemovalsAbove(setup.Memory.Node.Budgets.MaxRevisionBytes);
         state.BorrowLargeValues();
-        if (setup.Memory.Node.Budgets.KeepsPreviousValues)
-        {
-            state.KeepPreviousRecords();
-        }
-
+        state.KeepPreviousRecords();
+        historyHasPrevious = setup.Memory.Node.Budgets.KeepsPreviousValues;
+        moments.Restart(state.Revision);
         var before = state.TakeChangesBefore();
         publishedRevision = state.Revision;
         history.Begin(state.Revision, before);
@@ -37,6 +37,12 @@ internal sealed class ChangePublisher(StoreActorSetup setup, CheckpointHistory h
         if (HasUnpublished(state, changes) || history.Bytes > share)
         {
             publishedRevision = state.Revision;
+            moments.OnChanged(changes, state);
+            if (!historyHasPrevious)
+            {
+                ForgetPrevious(changes);
+            }
+
             history.Add(changes, state.Revision, share);
             watching.Tell(new KeysChanged(changes, state.Revision)
             {
@@ -52,6 +58,7 @@ internal sealed class ChangePublisher(StoreActorSetup setup, CheckpointHistory h
     public void Purge(IReadOnlyList<KeyInterval> keys)
     {
         history.Purge(keys);
+        moments.Purge(keys);
         watching.Tell(new KeysPurged(keys));
     }
 
@@ -64,7 +71,16 @@ internal sealed class ChangePublisher(StoreActorSetup setup, CheckpointHistory h
             changes.Add(new KeyChange(KeyChangeKind.Deleted, state.Revision, KeyValueRecord.KeyOnly(SystemKeys.NoChange)));
         }
 
-        state.KeepPreviousRecords();
+        historyHasPrevious = true;
         history.MaxBytes = Math.Max(setup.HistoryBytes, setup.Memory.Node.Budgets.OrderedHistoryBytes);
+    }
+
+    // Without the replaced records, the same bytes of history let a watcher resume from further back.
+    private static void ForgetPrevious(List<KeyChange> changes)
+    {
+        foreach (ref var change in CollectionsMarshal.AsSpan(changes))
+        {
+            change = change with { Previous = default };
+        }
     }
 }

@@ -6,7 +6,8 @@ using Keva.Store;
 namespace Keva.Node.Group.State;
 
 /// <summary>Asks a node for the folders below a prefix in its replica of a group. The answer is a <see cref="FolderSums"/>.</summary>
-internal sealed record SumFolders(uint Group, ReadOnlyMemory<byte> Prefix);
+/// <param name="Revision">The revision at which all groups count; 0 for the replica's own.</param>
+internal sealed record SumFolders(uint Group, ReadOnlyMemory<byte> Prefix, long Revision = 0);
 
 /// <param name="Sums">Null if the node has no replica that it can read now.</param>
 internal sealed record FolderSums(FoldersModel? Sums)
@@ -16,14 +17,21 @@ internal sealed record FolderSums(FoldersModel? Sums)
 
 /// <summary>
 /// Adds up a replica's keys by folder. The scan is a message that the store sends to itself after each slice, so the store keeps serving.
+/// All slices read one kept moment.
 /// </summary>
-internal sealed class FolderScan(ReadOnlyMemory<byte> prefix)
+/// <param name="revision">The wanted revision; 0 for now. A replica that lacks that revision counts at its own.</param>
+internal sealed class FolderScan(ReadOnlyMemory<byte> prefix, long revision = 0)
 {
     public const int MaxFolders = 500;
 
     private const int RecordsPerSlice = 5000;
+    private const int MaxWaits = 50;
+
+    private static readonly TimeSpan Wait = TimeSpan.FromMilliseconds(10);
 
     private readonly PriorityQueue<FolderModel, long> largest = new();
+    private KeptMoment? moment;
+    private int waits;
     private byte[]? resumeAt;
     private long totalKeys;
     private long totalBytes;
@@ -35,20 +43,33 @@ internal sealed class FolderScan(ReadOnlyMemory<byte> prefix)
 
     private bool hasMore;
 
-    /// <summary>Returns null after a slice: call again then.</summary>
-    public FolderSums? Continue(StateMachine state)
+    /// <summary>How long to wait for a replica that is about to reach the wanted revision; null if the scan should continue.</summary>
+    public TimeSpan? NextWait(StateMachine state)
     {
+        if (moment is not null || revision <= KnownRevision(state) || waits == MaxWaits)
+        {
+            return null;
+        }
+
+        waits++;
+        return Wait;
+    }
+
+    /// <summary>Returns null after a slice: call again then.</summary>
+    public FolderSums? Continue(StateMachine state, KeptMoments moments)
+    {
+        moment ??= Open(state, moments);
+        if (moment is null || moment.IsDropped)
+        {
+            return FolderSums.Unavailable;
+        }
+
         // In a move, two groups have the keys of one slice.
         var moving = state.Spaces.Layout is { Slice: not null } layout ? layout : null;
         var left = RecordsPerSlice;
-        foreach (var record in state.From(resumeAt ?? prefix.Span))
+        foreach (var record in moments.Read(moment, KeyInterval.UserKeys with { Start = resumeAt }, state))
         {
             var key = record.Key.Span;
-            if (!key.StartsWith(prefix.Span) || SystemKeys.Contains(key))
-            {
-                break;
-            }
-
             if (left == 0)
             {
                 resumeAt = key.ToArray();
@@ -63,7 +84,19 @@ internal sealed class FolderScan(ReadOnlyMemory<byte> prefix)
         }
 
         EndFolder();
+        moments.Close(moment);
         return new FolderSums(new(totalKeys, totalBytes, [.. largest.UnorderedItems.Select(item => item.Element)], hasMore, Missing: []));
+    }
+
+    // The group knows held keys only up to the revision of the hold.
+    private long KnownRevision(StateMachine state) =>
+        state.Rounds.Hold is { } hold && hold.Overlaps(prefix.Span) ? hold.Revision : state.Revision;
+
+    private KeptMoment? Open(StateMachine state, KeptMoments moments)
+    {
+        var known = KnownRevision(state);
+        var wanted = revision > 0 ? Math.Min(revision, known) : known;
+        return moments.Open(prefix, wanted, state.Spaces) ?? moments.Open(prefix, state.Revision, state.Spaces);
     }
 
     private void Add(ReadOnlySpan<byte> key, long bytes)

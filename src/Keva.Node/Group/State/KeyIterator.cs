@@ -1,7 +1,9 @@
 using Keva.Store;
-using Keva.Store.Ranges;
 
 namespace Keva.Node.Group.State;
+
+/// <summary>Returns the records that the keys of the interval had at some earlier revision, in order.</summary>
+internal delegate IEnumerable<KeyValueRecord> PastRecords(KeyInterval keys);
 
 /// <summary>
 /// Iterates over the keys that begin with a prefix, in byte order. If a delimiter is given, keys that are identical up to the next
@@ -11,7 +13,7 @@ namespace Keva.Node.Group.State;
 internal ref struct KeyIterator
 {
     private readonly StateMachine state;
-    private readonly RecordOverlay? past;
+    private readonly PastRecords? past;
     private readonly ReadOnlySpan<byte> prefix;
     private readonly ReadOnlySpan<byte> after;
     private readonly ReadOnlySpan<byte> delimiter;
@@ -30,7 +32,7 @@ internal ref struct KeyIterator
     /// <param name="bounds">Keys outside of this interval are left out; null for no bounds.</param>
     public KeyIterator(
         StateMachine state,
-        RecordOverlay? past,
+        PastRecords? past,
         ReadOnlySpan<byte> prefix,
         ReadOnlySpan<byte> after,
         ReadOnlySpan<byte> delimiter,
@@ -93,7 +95,7 @@ internal ref struct KeyIterator
     private readonly IEnumerator<KeyValueRecord> From(ReadOnlySpan<byte> key)
     {
         key = bounds is { Start: var start } && start.Span.SequenceCompareTo(key) > 0 ? start.Span : key;
-        return (past?.In(KeyInterval.UserKeys with { Start = key.ToArray() }) ?? state.From(key)).GetEnumerator();
+        return (past?.Invoke((bounds ?? KeyInterval.UserKeys) with { Start = key.ToArray() }) ?? state.From(key)).GetEnumerator();
     }
 
     private readonly int FoldedLengthOf(ReadOnlySpan<byte> key)

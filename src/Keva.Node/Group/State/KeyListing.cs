@@ -2,7 +2,6 @@ using Keva.Node.Gateway;
 using Keva.Node.Group.State;
 using Keva.Node.Group.Watching;
 using Keva.Store;
-using Keva.Store.Ranges;
 using Keva.Store.Versions;
 
 namespace Keva.Node.State;
@@ -19,7 +18,7 @@ public static class KeyListing
     /// <summary>
     /// The maximum total size of the keys and values on a page. A page exceeds this size only if its first key and value alone are larger.
     /// </summary>
-    private const int MaxPageBytes = 4 * 1024 * 1024;
+    internal const int MaxPageBytes = 4 * 1024 * 1024;
 
     /// <summary>A page of versions ends after this many, even if none of them was wanted. So a large rule delays no request.</summary>
     private const int MaxExaminedVersions = 4096;
@@ -32,7 +31,8 @@ public static class KeyListing
         PageOf(state, range, clockIsBehindBy, past: null);
 
     /// <summary>Also serves <see cref="KeyRange.Revision"/> and <see cref="KeyRange.WithCount"/>.</summary>
-    internal static ListOutcome ListKeys(StateMachine state, KeyRange range, TimeSpan clockIsBehindBy, KeyHistory history)
+    internal static ListOutcome ListKeys(
+        StateMachine state, KeyRange range, TimeSpan clockIsBehindBy, KeyHistory history, KeptMoments? moments = null)
     {
         if (range.ListsVersions)
         {
@@ -43,13 +43,24 @@ public static class KeyListing
         keys = range.Within?.Keys.Intersect(keys) ?? keys;
         if (range.IsEstimate)
         {
-            var sample = state.SampleOf(keys, Math.Clamp(range.Limit, 1, MaxLimit));
-            return new ListOutcome
+            return Estimate(state, keys, range.Limit, clockIsBehindBy);
+        }
+
+        var moment = moments?.Find(range.Prefix, range.Revision);
+        if (moment?.Reaches(range.WithCount ? default : range.After.Span) == false)
+        {
+            moment = null;
+        }
+
+        if (range.OnlyReplaced)
+        {
+            if (moment is null)
             {
-                Keys = [.. sample.Select(record => KeyOf(record, withValue: false, clockIsBehindBy))],
-                Count = state.CountOf(keys),
-                StoreRevision = state.Revision,
-            };
+                return new ListOutcome { Error = MomentLost(range.Revision, state.Revision) };
+            }
+
+            var replaced = PageOf(state, range, clockIsBehindBy, some => moments!.ReadReplaced(moment, some));
+            return replaced with { StoreRevision = range.Revision };
         }
 
         // The group knows held keys only up to the revision of the hold.
@@ -63,22 +74,50 @@ public static class KeyListing
             return Of(state, range, clockIsBehindBy) with { Count = range.WithCount ? state.CountOf(keys) : null };
         }
 
+        // Only the router of a kept list fetches the records of moved keys, and it cannot correct a count.
+        var mayLackMovedKeys = range is { KeepsMoment: true, WithCount: false };
+        if (moment is not null && range.Revision < state.Revision && (!moment.HasArrivals || mayLackMovedKeys))
+        {
+            return PageOf(state, range, clockIsBehindBy, some => moments!.Read(moment, some, state)) with
+            {
+                StoreRevision = range.Revision,
+                Count = range.WithCount ? moments!.Read(moment, keys, state).LongCount() : null,
+                LacksMovedKeys = moment.HasArrivals,
+            };
+        }
+
         var changes = range.Revision < state.Revision ? history.OwnSince(range.Revision, range.Prefix, state.Spaces) : null;
         if (changes is not null && state.Before(keys, changes) is { } past)
         {
             // Keys that have moved matter only if the page or its count covers them.
-            var page = PageOf(state, range, clockIsBehindBy, past);
+            var page = PageOf(state, range, clockIsBehindBy, past.In);
             if (!history.HaveArrived(range.Revision, range.WithCount ? keys : keys.Intersect(CoveredBy(page, range))))
             {
                 return page with { StoreRevision = range.Revision, Count = range.WithCount ? past.CountOf(keys) : null };
             }
-
-            changes = null;
         }
 
-        var message = $"This node does not know these keys at revision {range.Revision}; begin the list again, without 'revision'."
-            + (changes is null ? "" : " With store.previous-values = on, a node can also list keys that have changed since.");
-        return new ListOutcome { Error = new KevaFailure(KevaError.Compacted, message) { Revision = state.Revision } };
+        var message = $"This node does not know these keys at revision {range.Revision}; begin the list again, without 'revision'. "
+            + "To keep a list's revision, send the header Keva-Keep-Moment: true with every page.";
+        var unknown = new KevaFailure(KevaError.Compacted, message) { Revision = state.Revision };
+        return new ListOutcome { Error = range.KeepsMoment ? MomentLost(range.Revision, state.Revision) : unknown };
+    }
+
+    internal static KevaFailure MomentLost(long revision, long latest) =>
+        new(KevaError.Compacted, $"The cluster could not keep these keys as they were at revision {revision}; begin the list again.")
+        {
+            Revision = latest,
+        };
+
+    private static ListOutcome Estimate(StateMachine state, KeyInterval keys, int limit, TimeSpan clockIsBehindBy)
+    {
+        var sample = state.SampleOf(keys, Math.Clamp(limit, 1, MaxLimit));
+        return new ListOutcome
+        {
+            Keys = [.. sample.Select(record => KeyOf(record, withValue: false, clockIsBehindBy))],
+            Count = state.CountOf(keys),
+            StoreRevision = state.Revision,
+        };
     }
 
     private static ListOutcome ListVersions(StateMachine state, KeyRange range)
@@ -120,7 +159,7 @@ public static class KeyListing
     private static KeyInterval CoveredBy(ListOutcome page, KeyRange range) =>
         new(range.After, page.Next is { } last ? KeyInterval.ForPrefix(last).End : KeyInterval.UserKeys.End);
 
-    private static ListOutcome PageOf(StateMachine state, KeyRange range, TimeSpan clockIsBehindBy, RecordOverlay? past)
+    private static ListOutcome PageOf(StateMachine state, KeyRange range, TimeSpan clockIsBehindBy, PastRecords? past)
     {
         var limit = Math.Clamp(range.Limit, 1, MaxLimit);
         var keys = new List<ListedKey>();

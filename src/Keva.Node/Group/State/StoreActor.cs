@@ -63,6 +63,9 @@ public sealed record StoreActorSetup(
 
     /// <summary>Gets the changes for backup directories; null if the store runs without a node.</summary>
     internal ChangeFeed? Feed { get; init; }
+
+    /// <inheritdoc cref="KeptMoments.EmptyUntil"/>
+    internal long EmptyUntil { get; init; }
 }
 
 /// <summary>
@@ -79,6 +82,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private readonly IActorRef gateway;
     private readonly NodeMemory.Account memory;
     private readonly LeaderTimeEstimate time;
+    private readonly KeptMoments moments;
     private readonly StoreReader reader;
     private readonly ChangePublisher publisher;
     private readonly CheckpointWriter checkpoints;
@@ -104,8 +108,9 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         state.CountPrefixes(memory.Node.QuotaPrefixes);
         time = new LeaderTimeEstimate(setup.Clock);
         var history = new CheckpointHistory(setup.HistoryBytes, memory.Node.Budgets.SavedHistoryBytes);
-        reader = new StoreReader(history, time, setup.Clock);
-        publisher = new ChangePublisher(setup, history, watching);
+        moments = new KeptMoments(history.Recent, memory, setup.Clock) { EmptyUntil = setup.EmptyUntil };
+        reader = new StoreReader(history, moments, time, setup.Clock);
+        publisher = new ChangePublisher(setup, history, moments, watching);
         checkpoints = new CheckpointWriter(setup, history, new CheckpointLag(setup.Settings, state.AppliedIndex), Self);
         eviction = new StoreEviction(memory, setup.Clock);
         setup.Observer?.OnStateMachine(state);
@@ -129,6 +134,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case ApplyEntries message: OnApply(message); break;
             case ReadKeys message: reader.Read(state, message, Sender, isLoading); break;
             case ForgetReads message: reader.Forget(message); break;
+            case KeepMoment message: OnKeepMoment(message); break;
             case ExpiryTick: OnExpiryTick(); break;
             case CountOverdue message:
                 Sender.Tell(new OverdueCounted(message, state.CountExpiredAt(message.Time, message.MaxCount)));
@@ -291,13 +297,25 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         Sender.Tell(new WritesMeasured(growths, LastApplied.Index));
     }
 
+    private void OnKeepMoment(KeepMoment message)
+    {
+        if (!isLoading)
+        {
+            moments.Keep(message, state.Spaces);
+        }
+    }
+
     private void OnSumFolders(FolderScan scan)
     {
         if (isLoading)
         {
             Sender.Tell(FolderSums.Unavailable);
         }
-        else if (scan.Continue(state) is { } sums)
+        else if (scan.NextWait(state) is { } wait)
+        {
+            Timers.StartSingleTimer(scan, scan, wait, Sender);
+        }
+        else if (scan.Continue(state, moments) is { } sums)
         {
             Sender.Tell(sums);
         }
@@ -395,6 +413,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private void OnCheckpointTick()
     {
         publisher.Publish(state, []);
+        moments.Tick();
         setup.Feed?.Tick();
         eviction.Tick(state.Revision);
         ScheduleEvictableCount();
@@ -413,6 +432,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         // The statistics and the table of spaces keep showing the old state, because nobody may see an empty one.
         isLoading = true;
         state.Discard();
+        moments.Restart(state.Revision);
         eviction.ClearCandidates();
         gateway.Tell(StateDropped.Instance);
         Sender.Tell(StateDropped.Instance);

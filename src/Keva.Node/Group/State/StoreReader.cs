@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Keva.Node.Gateway;
 using Keva.Node.Group.Checkpoints;
 using Keva.Node.Group.Expiry;
 using Keva.Node.State;
@@ -8,7 +9,7 @@ using Keva.Store.Ranges;
 namespace Keva.Node.Group.State;
 
 /// <summary>Serves each read as soon as the state has reached the index that the read needs.</summary>
-internal sealed class StoreReader(CheckpointHistory history, LeaderTimeEstimate time, TimeProvider clock)
+internal sealed class StoreReader(CheckpointHistory history, KeptMoments moments, LeaderTimeEstimate time, TimeProvider clock)
 {
     private readonly PriorityQueue<(ReadKeys Read, IActorRef Reader), long> waitingReads = new();
     private readonly List<(ReadKeys Read, IActorRef Reader)> heldReads = [];
@@ -69,15 +70,30 @@ internal sealed class StoreReader(CheckpointHistory history, LeaderTimeEstimate 
         var clockLag = ClockLag(message, state.AppliedTerm);
         reader.Tell(new KeysRead(message.BatchId, records, state.Revision)
         {
-            Pages = message.Ranges is { } ranges
-                ? [.. ranges.Select(range => KeyListing.ListKeys(state, range, clockLag, history.Recent))]
-                : null,
+            Pages = message.Ranges is { } ranges ? [.. ranges.Select(range => List(state, range, clockLag))] : null,
             Results = message.Transactions is { } reads ? [.. reads.Select(read => state.Read(read, changesSince))] : null,
             Unknown = message.Revisions is { } revisions ? HistoricalReads.Rewind(message.Keys, revisions, records, history.Recent) : null,
             ClockIsBehindBy = clockLag,
             Spaces = state.Spaces,
             Hold = state.Rounds.Hold,
         });
+    }
+
+    // The router's notice comes a little later. By then, large writes may have pushed the moment out of the recent changes.
+    private ListOutcome List(StateMachine state, KeyRange range, TimeSpan clockLag)
+    {
+        if (range is { KeepsMoment: true, Revision: > 0 })
+        {
+            moments.Keep(new KeepMoment(range.Prefix, range.Revision, range.After), state.Spaces);
+        }
+
+        var page = KeyListing.ListKeys(state, range, clockLag, history.Recent, moments);
+        if (range is { KeepsMoment: true, Revision: 0 } && page.Next is not null)
+        {
+            moments.Keep(new KeepMoment(range.Prefix, page.StoreRevision, range.After), state.Spaces);
+        }
+
+        return page;
     }
 
     private TimeSpan ClockLag(ReadKeys message, long term)

@@ -41,6 +41,9 @@ internal sealed class MemoryPlan
     // At full load, this holds a few seconds of short writes.
     private const long MaxChangeFeedBytes = 32 << 20;
 
+    // This holds about a million short records.
+    private const long MaxKeptMomentBytes = 256 << 20;
+
     private const long Mebibyte = 1 << 20;
 
     private readonly List<string> lowered = [];
@@ -74,6 +77,7 @@ internal sealed class MemoryPlan
             SavedHistoryBytes = settings.Store.HistoryBytes,
             OrderedHistoryBytes = Math.Min(HistoryBytesForGroups, queue / 2),
             ChangeFeedBytes = Math.Max(Math.Min(MaxChangeFeedBytes, queue / 2), twoWrites),
+            KeptMomentBytes = Math.Min(queue, MaxKeptMomentBytes),
             KeepsPreviousValues = settings.KeepsPreviousValues,
             EvictPrefixes = Outermost(settings.Store.EvictPrefixes),
             Quotas = settings.Store.Quotas,

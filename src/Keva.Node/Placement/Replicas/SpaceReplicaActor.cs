@@ -53,7 +53,11 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         views = new ClusterViewHolder(setup.InitialView);
         var options = setup.Gateway with { IsOfSpace = true, NeedsLayout = first.Space.IsFilledByMove };
         statistics.Gateway.Total = setup.Groups.Requests;
-        host = new GroupHost(Context, setup.Groups, group, options, checkpoints, views, statistics);
+        host = new GroupHost(Context, setup.Groups, group, options, checkpoints, views, statistics)
+        {
+            // A group that a repair has rebuilt continues no log, and begins with keys.
+            EmptyUntil = first.Space is { IsFilledByMove: true, Start.Index: > 0 } ? first.Space.Start.Revision : 0,
+        };
         reconciler = new SpaceReconciler(setup, first, views, host.Gateway, Self);
         teardown = new ReplicaTeardown(Context, setup, group, host, checkpoints);
         Receive<object>(OnLoaded, GroupHost.IsLoadResult);

@@ -45,6 +45,9 @@ internal sealed record MemoryBudgets
     /// <summary>The limit on the changes that wait for the nodes that write them into their backup directories.</summary>
     public long ChangeFeedBytes { get; init; } = NoLimit;
 
+    /// <summary>The limit on the replaced records that the node keeps for the later pages of lists.</summary>
+    public long KeptMomentBytes { get; init; } = NoLimit;
+
     /// <summary>Whether the history also holds the records that its changes replaced.</summary>
     public bool KeepsPreviousValues { get; init; }
 

@@ -14,6 +14,7 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
     private long waitingLogBytes;
     private long logBytes;
     private long wantedLogBytes;
+    private long keptMomentBytes;
     private long evictedKeys;
     private long newVictims;
     private long oldVictims;
@@ -46,6 +47,9 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
     /// <summary>The present limit on <see cref="LogBytes"/>. At half of this limit, the node writes a checkpoint.</summary>
     public long MaxLogBytes => Math.Max(Budgets.MaxLogBytes, Math.Min(2 * Volatile.Read(ref wantedLogBytes), Budgets.MaxGrownLogBytes));
 
+    /// <summary>The replaced records that the node keeps for the later pages of lists.</summary>
+    public long KeptMomentBytes => Volatile.Read(ref keptMomentBytes);
+
     public long EvictedKeys => Volatile.Read(ref evictedKeys);
 
     /// <summary>The keys that this node has chosen to evict as a leader. New keys were written only seconds before.</summary>
@@ -74,6 +78,7 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
         private long logBytes;
         private long wantedLogBytes;
         private long historyBytes;
+        private long keptMomentBytes;
         private volatile bool isCheckpointFailing;
         private volatile bool cannotEvict;
         private volatile EvictableBytes? evictable;
@@ -109,6 +114,13 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
         {
             get => Volatile.Read(ref wantedLogBytes);
             set => Replace(ref wantedLogBytes, ref node.wantedLogBytes, value);
+        }
+
+        /// <summary>This group's part of <see cref="NodeMemory.KeptMomentBytes"/>.</summary>
+        public long KeptMomentBytes
+        {
+            get => Volatile.Read(ref keptMomentBytes);
+            set => Replace(ref keptMomentBytes, ref node.keptMomentBytes, value);
         }
 
         public bool IsCheckpointFailing => isCheckpointFailing;
@@ -193,6 +205,7 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
             QuotaBytes.Clear();
             ReservedQuotaBytes.Clear();
             WantedLogBytes = 0;
+            KeptMomentBytes = 0;
             ReportLog(0, 0, isFailing: false);
         }
 

@@ -161,6 +161,7 @@ internal static class AnswerCodec
                 }),
             },
         };
+        answer.LacksMovedKeys = list.LacksMovedKeys;
         SetAge(answer, list.Age);
         if (list.Count is { } count)
         {
@@ -180,6 +181,7 @@ internal static class AnswerCodec
         {
             Error = DecodeFailure(wire) ?? ValidateListOptions(listing.Range, wire),
             Count = wire.HasCount ? wire.Count : null,
+            LacksMovedKeys = wire.LacksMovedKeys,
             StoreRevision = wire.Revision,
             Served = listing.Consistency,
             Age = AgeIn(wire),

@@ -80,7 +80,7 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
         };
         if (request.Kind.Delivery == Delivery.Notice)
         {
-            SendToAll(group, SpaceRequests.Encode(content));
+            SendToEach(only.IsNone ? group.Members : [only], group, SpaceRequests.Encode(content));
         }
         else if (setup.Gateway.QuarantineFailure() is { } failure)
         {
@@ -257,7 +257,7 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
         if (group.LeaderAt(now).IsNone && !(now - group.SearchedAt < TickInterval / 2))
         {
             group.SearchedAt = now;
-            SendToAll(group, LeaderProbe);
+            SendToEach(group.Members, group, LeaderProbe);
         }
     }
 
@@ -290,9 +290,9 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
 
     private bool HasCapacity(NodeId member) => peers.BacklogOf(member) < setup.MaxBacklogBytes;
 
-    private void SendToAll(RemoteGroup group, byte[] request)
+    private void SendToEach(IEnumerable<NodeId> members, RemoteGroup group, byte[] request)
     {
-        foreach (var member in group.Members.Where(member => peers.IsConnected(member) && HasCapacity(member)))
+        foreach (var member in members.Where(member => peers.IsConnected(member) && HasCapacity(member)))
         {
             peers.Send(member, group.Id, new ClientRequest(++lastNumber, request));
         }

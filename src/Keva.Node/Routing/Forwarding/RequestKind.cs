@@ -18,7 +18,7 @@ internal enum Delivery
     /// <summary>One member at a time, because the member keeps something open for the request. Only a late watch moves on.</summary>
     Stream,
 
-    /// <summary>All members. There is no answer.</summary>
+    /// <summary>All members, or the one that the sender names. There is no answer.</summary>
     Notice,
 }
 

@@ -115,6 +115,12 @@ internal sealed class ResponderActor(ForwardingSetup setup, IActorRef coordinato
             case var question and (AwaitTable or CountWatches or AskKeyUsage or ReadFeed or AskUsage or SumFolders or ListBackupFiles):
                 Context.Parent.Tell(question, ReplyTo(requester));
                 break;
+            case ListReplica:
+                Context.Parent.Tell(request, ReplyTo(requester));
+                break;
+            case KeepMoment:
+                Context.Parent.Tell(request);
+                break;
             case AskSpaceStatus when replica is not null:
                 Answer(requester, SpaceStatus.Of(replica.Views, replica.Statistics) ?? (object)NotServed);
                 break;

@@ -102,12 +102,26 @@ internal static class SpaceRequests
         RequestKind.Create<SumFolders, FolderSums>(
             17,
             Delivery.Stream,
-            sum => new() { FeedGroup = sum.Group, Keys = { Bytes(sum.Prefix) } },
-            wire => wire.Keys is [var prefix] ? new(wire.FeedGroup, prefix.Memory) : null,
+            sum => new() { FeedGroup = sum.Group, Keys = { Bytes(sum.Prefix) }, Revision = sum.Revision },
+            wire => wire.Keys is [var prefix] ? new(wire.FeedGroup, prefix.Memory, wire.Revision) : null,
             (sums, _) => UsageCodec.Encode(sums),
             (_, wire, _) => UsageCodec.DecodeFolders(wire)),
         ForBackupFiles(18, list => new() { Snapshot = list.From }, wire => wire.Snapshot >= 0 ? new ListBackupFiles(wire.Snapshot) : null),
         ForBackupFiles(19, read => new() { Keys = { ByteString.CopyFromUtf8(read.Name) }, Chunk = read.Offset }, DecodeReadBackupFile),
+        RequestKind.Create<KeepMoment, object>(
+            20,
+            Delivery.Notice,
+            keep => new() { Keys = { Bytes(keep.Prefix), Bytes(keep.After) }, Revision = keep.Revision, IsFinished = keep.IsFinished },
+            wire => wire.Keys is [var prefix, var after] ? new(prefix.Memory, wire.Revision, after.Memory, wire.IsFinished) : null,
+            (_, _) => new(),
+            (_, _, _) => null),
+        RequestKind.Create<ListReplica, ListOutcome>(
+            21,
+            Delivery.Survey,
+            EncodeListReplica,
+            wire => DecodeListing(wire) is { } listing ? new(wire.FeedGroup, listing) : null,
+            EncodeList,
+            (request, wire, now) => DecodeList(request.Listing, wire, now)),
     ];
 
     private static readonly FrozenDictionary<uint, RequestKind> ByNumber = Kinds.ToFrozenDictionary(kind => kind.Number);
@@ -234,7 +248,16 @@ internal static class SpaceRequests
         IsEstimate = listing.Range.IsEstimate,
         Advances = listing.Range.Advances,
         MaxAnswerBytes = listing.Range.MaxAnswerBytes,
+        KeepsMoment = listing.Range.KeepsMoment,
+        OnlyReplaced = listing.Range.OnlyReplaced,
     };
+
+    private static Wire.Request EncodeListReplica(ListReplica request)
+    {
+        var wire = EncodeListing(request.Listing);
+        wire.FeedGroup = request.Group;
+        return wire;
+    }
 
     private static ClientListing? DecodeListing(Wire.Request wire) =>
         wire is { Keys: [var prefix, var after, var delimiter], Limit: >= 1 and <= KeyRange.MaxLimit }
@@ -253,6 +276,8 @@ internal static class SpaceRequests
                     IsEstimate = wire.IsEstimate,
                     Advances = wire.Advances && wire.Revision <= MaxRevision,
                     MaxAnswerBytes = wire.MaxAnswerBytes,
+                    KeepsMoment = wire.KeepsMoment,
+                    OnlyReplaced = wire.OnlyReplaced,
                 },
                 (ReadConsistency)wire.Consistency)
             : null;

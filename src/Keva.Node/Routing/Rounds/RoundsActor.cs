@@ -17,7 +17,11 @@ internal sealed record RoundsSetup(
     SpaceDirectory Directory,
     ClusterViewHolder Views,
     Func<IActorRef?> FindStore,
-    NodeStatistics Statistics);
+    NodeStatistics Statistics)
+{
+    /// <summary>Returns the gateway of group 0.</summary>
+    public Func<IActorRef?> FindGateway { get; init; } = static () => null;
+}
 
 /// <summary>
 /// Runs the node's <see cref="Coordinator"/> and <see cref="HoldRecovery"/>, and deletes keys that have outlived their session. Requests

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Keva.Api;
+using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Group.State;
@@ -10,13 +11,19 @@ using Keva.Store;
 
 namespace Keva.Node.Service.Usage;
 
-/// <summary>Adds up the keys by folder. One replica of each Raft group counts, so each key counts once. The sums may be stale.</summary>
-internal sealed class FolderSurvey(ServiceSetup setup)
+/// <summary>
+/// Adds up the keys by folder. One replica of each Raft group counts, so each key counts once. The sums may be stale. They show one
+/// moment, unless a group cannot reach the revision of the others, or keys are moving.
+/// </summary>
+internal sealed class FolderSurvey(ServiceSetup setup, IKeyStore keys)
 {
     // Each survey reads all keys below its prefix.
     private const int MaxRunning = 4;
 
     private static readonly TimeSpan MinRefreshInterval = TimeSpan.FromSeconds(5);
+
+    // The sums are also wanted while a group has no leader.
+    private static readonly TimeSpan MaxWaitForRevision = TimeSpan.FromSeconds(1);
 
     private int running;
     private volatile FolderModel? largest;
@@ -58,7 +65,12 @@ internal sealed class FolderSurvey(ServiceSetup setup)
 
             RaftGroup[] groups =
                 [RaftGroup.Main, .. new KeyGroups(setup.Spaces.Table).Overlapping(prefix).Select(one => new RaftGroup(one))];
-            var sums = await Task.WhenAll(groups.Select(group => SumAsync(group, prefix)));
+            var revision = await FindCommonRevisionAsync(prefix);
+
+            // A group that has none of the keys need not reach the revision.
+            var ranges = setup.Spaces.Table.Layout.Homes.In(KeyInterval.ForPrefix(prefix));
+            var owners = ranges.SelectMany(range => range.Home.Groups).ToHashSet(StringComparer.Ordinal);
+            var sums = await Task.WhenAll(groups.Select(group => SumAsync(group, prefix, owners.Contains(group.Name) ? revision : 0)));
             return Combine([.. sums.OfType<FoldersModel>()], [.. groups.Where((_, i) => sums[i] is null).Select(NameOf)]);
         }
         finally
@@ -90,9 +102,29 @@ internal sealed class FolderSurvey(ServiceSetup setup)
         refreshAt = began + MinRefreshInterval + (100 * (setup.Clock.GetElapsedTime(0) - began));
     }
 
-    private async Task<FoldersModel?> SumAsync(RaftGroup group, ReadOnlyMemory<byte> prefix)
+    /// <summary>A list brings all its groups to one revision. Returns 0 if that fails, or if one group has all keys.</summary>
+    private async Task<long> FindCommonRevisionAsync(ReadOnlyMemory<byte> prefix)
     {
-        var request = new SumFolders(group.Number, prefix);
+        if (!setup.Spaces.Features.UsesClock || new KeyGroups(setup.Spaces.Table).IsInOneGroup(prefix, out _))
+        {
+            return 0;
+        }
+
+        try
+        {
+            var range = new KeyRange { Prefix = prefix, Limit = 1, SkipsUnavailable = true };
+            var page = await keys.ListAsync(range).WaitAsync(MaxWaitForRevision, setup.Clock, CancellationToken.None);
+            return page.Error is null ? page.StoreRevision : 0;
+        }
+        catch (TimeoutException)
+        {
+            return 0;
+        }
+    }
+
+    private async Task<FoldersModel?> SumAsync(RaftGroup group, ReadOnlyMemory<byte> prefix, long revision)
+    {
+        var request = new SumFolders(group.Number, prefix, revision);
         var sums = await SumHereAsync(request);
         if (sums is not null || group.Record is not { } space)
         {

@@ -72,6 +72,9 @@ public static class KevaHeaders
     /// <summary>In a write: the revision that the write must exceed. The answer repeats the header unless the node ignores it.</summary>
     internal const string After = "Keva-After";
 
+    /// <summary>In a request for a list: keep the page's moment for later pages. Release 1.3 would refuse a query parameter.</summary>
+    internal const string KeepMoment = "Keva-Keep-Moment";
+
     /// <summary>In an answer: the key is in a space or a part, so the client can gain from <c>GET /v1/spread</c>.</summary>
     internal const string Routed = "Keva-Routed";
 

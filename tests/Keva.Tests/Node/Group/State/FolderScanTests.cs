@@ -1,7 +1,10 @@
 using System.Globalization;
 using Keva.Api;
 using Keva.Node.Group.State;
+using Keva.Node.Group.Watching;
+using Keva.Node.Platform.Memory;
 using Keva.Node.Service.Usage;
+using Keva.Store;
 using Keva.Tests.Node.Group.Capacity;
 using static Keva.Tests.Node.Group.Capacity.FilledStore;
 
@@ -39,6 +42,21 @@ public sealed class FolderScanTests
     }
 
     [Fact]
+    public void A_key_that_is_renamed_during_a_scan_counts_once()
+    {
+        for (var number = 0; number < 6000; number++)
+        {
+            store.Do(Set(string.Create(CultureInfo.InvariantCulture, $"m/{number}"), 1));
+        }
+
+        store.Do(Set("z/1", 1));
+
+        var sums = Scan("", out _, between: () => store.Do(Delete("z/1"), Set("a/1", 1)));
+
+        Assert.Equal([("m/", 6000L), ("z/", 1L)], sums.Folders.Select(folder => (folder.Prefix, folder.Keys)));
+    }
+
+    [Fact]
     public void A_folder_that_one_group_may_have_left_out_gets_no_sum()
     {
         var whole = new FoldersModel(2, 20, [new("a/", 1, 10), new("b/", 1, 10)], More: false, []);
@@ -47,12 +65,20 @@ public sealed class FolderScanTests
         Assert.Equal([new FolderModel("a/", 6, 60)], FolderSurvey.Combine([whole, cut], []).Folders);
     }
 
-    private FoldersModel Scan(string prefix, out int turns)
+    private FoldersModel Scan(string prefix, out int turns, Func<List<KeyChange>>? between = null)
     {
         var scan = new FolderScan(Bytes(prefix));
+        var moments = new KeptMoments(new KeyHistory(0), NodeMemory.Account.Standalone(), TimeProvider.System);
+        moments.Restart(store.State.Revision);
+        store.State.KeepPreviousRecords();
         for (turns = 1; ; turns++)
         {
-            if (scan.Continue(store.State) is { Sums: { } sums })
+            if (turns > 1 && between is not null)
+            {
+                moments.OnChanged(between(), store.State);
+            }
+
+            if (scan.Continue(store.State, moments) is { Sums: { } sums })
             {
                 return FolderSurvey.Combine([sums], []);
             }

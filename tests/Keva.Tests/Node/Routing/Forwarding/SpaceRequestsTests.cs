@@ -45,6 +45,9 @@ public sealed class SpaceRequestsTests
         new SumFolders(3, Bytes("a/")),
         new ListBackupFiles(3),
         new ReadBackupFile("a.backup", 9),
+        new SumFolders(3, Bytes("a/"), Revision: 7),
+        new KeepMoment(Bytes("a/"), 7, Bytes("a/b"), IsFinished: true),
+        new ListReplica(3, new(new KeyRange { Revision = 7, KeepsMoment = true, OnlyReplaced = true }, ReadConsistency.Stale)),
     ];
 
     internal static readonly object[] Answers =

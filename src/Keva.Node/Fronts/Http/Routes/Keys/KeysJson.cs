@@ -27,6 +27,11 @@ internal static class KeysJson
     {
         json.WriteStartObject();
         json.WriteNumber("revision"u8, outcome.StoreRevision);
+        if (outcome.IsKept)
+        {
+            json.WriteBoolean("kept"u8, true);
+        }
+
         if (outcome.Count is { } count)
         {
             json.WriteNumber("count"u8, count);

@@ -15,6 +15,8 @@ internal sealed class StorageKeysEndpoint(KevaHttpOptions options)
     private static readonly KevaFailure NoPrefix = new(
         KevaError.BadRequest, "The deletion of keys needs a 'prefix' that is not empty; nothing was done.");
 
+    private static readonly KevaFailure InvalidKeepMoment = new(KevaError.BadRequest, "The header Keva-Keep-Moment is true or false.");
+
     private readonly WriteRouting routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
 
     public HttpRoute Route => new("/v1/storage/keys", RouteAccess.Keys, ("GET", ListAsync), ("DELETE", DeleteAsync));
@@ -96,6 +98,13 @@ internal sealed class StorageKeysEndpoint(KevaHttpOptions options)
             return;
         }
 
-        await KeysJson.SendAsync(exchange, range, consistency);
+        var keepsMoment = exchange.RequestHeaders[KevaHeaders.KeepMoment].ToString();
+        if (keepsMoment is not ("" or "true" or "false"))
+        {
+            await exchange.SendErrorAsync(InvalidKeepMoment);
+            return;
+        }
+
+        await KeysJson.SendAsync(exchange, range with { KeepsMoment = keepsMoment == "true" }, consistency);
     }
 }

@@ -278,30 +278,11 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
 
     /// <summary>
     /// Returns all keys that begin with the prefix, with their values. The keys are sorted by their UTF-8 bytes. The client reads them page
-    /// by page. Each page is a consistent snapshot, but the store can change between two pages.
+    /// by page, and all pages show the moment of the first one.
     /// </summary>
-    public async IAsyncEnumerable<KevaEntry> ListAsync(
-        string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(prefix);
-        var range = new KevaRange { Prefix = prefix, WithValues = true };
-        while (true)
-        {
-            var page = await ListPageAsync(range, cancellationToken).ConfigureAwait(false);
-            foreach (var key in page.Keys)
-            {
-                var lifetime = ReportedLifetime.InSeconds(key.TimeToLive, requester.CommandVersion);
-                yield return new KevaEntry(key.Key, key.Value, key.Revision) { Lifetime = lifetime };
-            }
-
-            if (page.Next is null)
-            {
-                yield break;
-            }
-
-            range = range.NextRange(page);
-        }
-    }
+    /// <exception cref="KevaException"><c>compacted</c>: the cluster could not keep that moment. Begin the list again.</exception>
+    public IAsyncEnumerable<KevaEntry> ListAsync(string prefix = "", CancellationToken cancellationToken = default) =>
+        ListRequests.ReadMomentAsync(requester, prefix, cancellationToken);
 
     /// <summary>
     /// Returns a page of keys. For the next page, ask for the same range and set <see cref="KevaRange.After"/> to

@@ -27,10 +27,16 @@ public sealed record KevaRange
     public KevaConsistency Consistency { get; init; }
 
     /// <summary>
-    /// Lists the keys as they were at this revision; null for the present. For pages of one revision, use <see cref="KevaPage.Revision"/>
-    /// of the first page. If the cluster no longer knows the keys at that revision, the call fails with the code <c>compacted</c>.
+    /// Lists the keys as they were at this revision; null for the present. If the cluster no longer knows the keys at that revision, the
+    /// call fails with the code <c>compacted</c>.
     /// </summary>
     public long? Revision { get; init; }
+
+    /// <summary>
+    /// Asks the cluster to keep the keys as this page shows them, for five minutes. For pages of one moment, set this for every page, and
+    /// set <see cref="Revision"/> to <see cref="KevaPage.Revision"/> of the first page.
+    /// </summary>
+    public bool KeepsMoment { get; init; }
 
     /// <summary>Replaces <see cref="After"/> if the previous page has ended with a key that is not UTF-8.</summary>
     internal byte[]? AfterBytes { get; init; }
@@ -41,7 +47,12 @@ public sealed record KevaRange
     /// <summary>Whether the page has a <see cref="KevaPage.Count"/>.</summary>
     internal bool WithCount { get; init; }
 
-    internal KevaRange NextRange(KevaPage page) => this with { After = page.Next, AfterBytes = page.NextBytes };
+    internal KevaRange NextRange(KevaPage page) => this with
+    {
+        After = page.Next,
+        AfterBytes = page.NextBytes,
+        Revision = page.IsKept ? page.Revision : Revision,
+    };
 }
 
 /// <summary>A page of keys, sorted by their UTF-8 bytes. Each page is a consistent snapshot.</summary>
@@ -59,6 +70,9 @@ public sealed record KevaPage(IReadOnlyList<KevaKey> Keys, IReadOnlyList<string>
 
     /// <summary>How many keys have the prefix, on all pages together; null if the client did not ask.</summary>
     internal long? Count { get; init; }
+
+    /// <summary>Whether the cluster keeps the page's moment, as <see cref="KevaRange.KeepsMoment"/> has asked.</summary>
+    internal bool IsKept { get; init; }
 }
 
 /// <summary>A key in a list.</summary>

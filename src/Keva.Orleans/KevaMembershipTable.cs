@@ -49,9 +49,8 @@ internal sealed class KevaMembershipTable(ServiceStore store, string clusterId) 
         {
             // A list may have several pages. The rows fit the version if that version is the same before and after the list.
             var version = await client.GetAsync(VersionKey).ConfigureAwait(false);
-            var keys = await client.ListAsync(prefix).ToDictionaryAsync(static key => key.Key, StringComparer.Ordinal)
-                .ConfigureAwait(false);
-            if ((await client.GetAsync(VersionKey).ConfigureAwait(false))?.Revision == version?.Revision)
+            var keys = await TryListAsync().ConfigureAwait(false);
+            if (keys is not null && (await client.GetAsync(VersionKey).ConfigureAwait(false))?.Revision == version?.Revision)
             {
                 var rows = keys.Values.Where(key => key.Key.StartsWith(prefix + "silos/", StringComparison.Ordinal));
                 return new MembershipTableData(
@@ -74,6 +73,19 @@ internal sealed class KevaMembershipTable(ServiceStore store, string clusterId) 
             If = [KevaCondition.Exists(RowKey(entry.SiloAddress))],
             Then = [KevaCommand.Set(HeartbeatKey(entry.SiloAddress), time)],
         });
+    }
+
+    /// <summary>Returns null if the cluster could not keep the moment of the list.</summary>
+    private async Task<Dictionary<string, KevaEntry>?> TryListAsync()
+    {
+        try
+        {
+            return await client.ListAsync(prefix).ToDictionaryAsync(static key => key.Key, StringComparer.Ordinal).ConfigureAwait(false);
+        }
+        catch (KevaException exception) when (exception.Code == "compacted")
+        {
+            return null;
+        }
     }
 
     private static string PrefixOf(ServiceStore store, string clusterId) => $"{store.Prefix}clusters/{Segment(clusterId)}/";

@@ -16,15 +16,15 @@ internal sealed class KevaReminderTable(ServiceStore store) : IReminderTable
     public Task StartAsync(CancellationToken cancellationToken = default) => Task.CompletedTask;
 
     public async Task<ReminderTableData> ReadRows(GrainId grainId) =>
-        new(await ForGrainAsync(client.ListAsync(FolderOf(grainId)).Select(EntryOf).ToListAsync().AsTask()).ConfigureAwait(false));
+        new(await ForGrainAsync(ListAsync(FolderOf(grainId), after: null, grainId.GetUniformHashCode())).ConfigureAwait(false));
 
     /// <summary>The range excludes its beginning, and includes its end. It may wrap around.</summary>
     public async Task<ReminderTableData> ReadRows(uint begin, uint end)
     {
-        var found = await ForGrainAsync(ListAsync(begin, begin < end ? end : uint.MaxValue)).ConfigureAwait(false);
+        var found = await ForGrainAsync(ListAsync(prefix, begin, begin < end ? end : uint.MaxValue)).ConfigureAwait(false);
         if (begin >= end)
         {
-            found.AddRange(await ForGrainAsync(ListAsync(after: null, end)).ConfigureAwait(false));
+            found.AddRange(await ForGrainAsync(ListAsync(prefix, after: null, end)).ConfigureAwait(false));
         }
 
         return new ReminderTableData(found);
@@ -55,11 +55,11 @@ internal sealed class KevaReminderTable(ServiceStore store) : IReminderTable
     /// <summary>Sorts behind all keys with this hash, because a slash sorts before a digit.</summary>
     private string EndOf(uint hash) => FolderOf(hash)[..^1] + "0";
 
-    private async Task<List<ReminderEntry>> ListAsync(uint? after, uint last)
+    private async Task<List<ReminderEntry>> ListAsync(string folder, uint? after, uint last)
     {
         var found = new List<ReminderEntry>();
         var end = EndOf(last);
-        var range = new KevaRange { Prefix = prefix, After = after is { } hash ? EndOf(hash) : null, Limit = PageSize, WithValues = true };
+        var range = new KevaRange { Prefix = folder, After = after is { } hash ? EndOf(hash) : null, Limit = PageSize, WithValues = true };
         do
         {
             var page = await client.ListPageAsync(range).ConfigureAwait(false);

@@ -49,6 +49,8 @@ internal sealed record PageMessage(long Revision, IReadOnlyList<KeyMessage> Keys
     public IReadOnlyList<string>? Skipped { get; init; }
 
     public long? Count { get; init; }
+
+    public bool Kept { get; init; }
 }
 
 internal sealed record ConditionMessage(string Key) : ValueMessage

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Keva.Api;
+using Keva.Client.Requests;
 
 namespace Keva.Client.Queues;
 
@@ -144,8 +145,8 @@ internal sealed class QueueOperations(IKevaClient client, QueueKeys keys, TimePr
         KevaJobState state, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var now = clock.GetUtcNow();
-        var claimed = await client.ListAsync(keys.Claims, cancellation).Select(claim => claim.Key[keys.Claims.Length..])
-            .ToHashSetAsync(StringComparer.Ordinal, cancellation).ConfigureAwait(false);
+        var claims = await ListRequests.ReadAllAsync(client, keys.Claims, cancellation).ConfigureAwait(false);
+        var claimed = claims.Select(claim => claim.Key[keys.Claims.Length..]).ToHashSet(StringComparer.Ordinal);
         var delayed = JobsAsync(keys.Delayed, withValues: true, cancellation);
         var due = delayed.TakeWhile(job => job.Due <= now).Concat(JobsAsync(keys.Jobs, withValues: true, cancellation));
         var jobs = state switch

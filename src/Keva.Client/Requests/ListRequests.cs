@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Keva.Client.Json;
 
@@ -7,10 +8,12 @@ namespace Keva.Client.Requests;
 /// <summary>Reads pages of keys.</summary>
 internal static class ListRequests
 {
+    private static readonly TimeSpan RenewalInterval = TimeSpan.FromMinutes(1);
+
     public static async Task<KevaPage> ReadAsync(Requester requester, KevaRange range, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(range);
-        var request = new NodeRequest("list", HttpMethod.Get, PathOf(range)) { Prefix = range.Prefix };
+        var request = new NodeRequest("list", HttpMethod.Get, PathOf(range)) { Prefix = range.Prefix, KeepsMoment = range.KeepsMoment };
         var answer = await requester.AskAsync(request, cancellation).ConfigureAwait(false);
         var page = KevaJson.Read(answer.Body.Span, KevaJson.Default.PageMessage);
         return new KevaPage([.. page.Keys.Select(ToKey)], page.Prefixes ?? [], page.Next, page.Revision)
@@ -18,7 +21,71 @@ internal static class ListRequests
             NextBytes = page.Next64,
             Skipped = page.Skipped,
             Count = page.Count,
+            IsKept = page.Kept,
         };
+    }
+
+    /// <summary>Reads all keys with the prefix, as they were at the first page.</summary>
+    public static async IAsyncEnumerable<KevaEntry> ReadMomentAsync(
+        Requester requester, string prefix, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        var range = new KevaRange { Prefix = prefix, WithValues = true, KeepsMoment = true };
+        do
+        {
+            var page = await ReadAsync(requester, range, cancellation).ConfigureAwait(false);
+            range = range.NextRange(page);
+            var renewedAt = requester.Clock.GetTimestamp();
+            foreach (var key in page.Keys)
+            {
+                var lifetime = ReportedLifetime.InSeconds(key.TimeToLive, requester.CommandVersion);
+                yield return new KevaEntry(key.Key, key.Value, key.Revision) { Lifetime = lifetime };
+                if (page is { IsKept: true, Next: not null } && requester.Clock.GetElapsedTime(renewedAt) >= RenewalInterval)
+                {
+                    await RenewAsync(requester, range, cancellation).ConfigureAwait(false);
+                    renewedAt = requester.Clock.GetTimestamp();
+                }
+            }
+        }
+        while (range.After is not null);
+    }
+
+    /// <summary>
+    /// Reads all keys with the prefix for Keva's own loops, which prefer pages of different moments to a failure.
+    /// </summary>
+    public static async Task<List<KevaEntry>> ReadAllAsync(IKevaClient client, string prefix, CancellationToken cancellation = default)
+    {
+        try
+        {
+            return await client.ListAsync(prefix, cancellation).ToListAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (KevaException exception) when (exception.Code == "compacted")
+        {
+            var entries = new List<KevaEntry>();
+            var range = new KevaRange { Prefix = prefix, WithValues = true };
+            do
+            {
+                var page = await client.ListPageAsync(range, cancellation).ConfigureAwait(false);
+                entries.AddRange(page.Keys.Select(key => new KevaEntry(key.Key, key.Value, key.Revision)));
+                range = range.NextRange(page);
+            }
+            while (range.After is not null);
+
+            return entries;
+        }
+    }
+
+    /// <summary>A slow consumer may need longer for one page than the cluster keeps a moment. Any page renews the moment.</summary>
+    private static async Task RenewAsync(Requester requester, KevaRange next, CancellationToken cancellation)
+    {
+        try
+        {
+            await ReadAsync(requester, next with { Limit = 1, WithValues = false }, cancellation).ConfigureAwait(false);
+        }
+        catch (KevaException)
+        {
+            // The keys of this page are here already. If the failure lasts, the next page reports it.
+        }
     }
 
     private static string PathOf(KevaRange range)

@@ -84,6 +84,11 @@ internal sealed class NodeMessage : HttpRequestMessage
             headers.TryAddWithoutValidation("Keva-Groups", "all");
         }
 
+        if (request.KeepsMoment)
+        {
+            headers.TryAddWithoutValidation("Keva-Keep-Moment", "true");
+        }
+
         if (request.BatchSize > 0)
         {
             headers.TryAddWithoutValidation("Keva-Batch", "true");

@@ -18,6 +18,9 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     /// <summary>For a list: the prefix of its keys.</summary>
     public string? Prefix { get; init; }
 
+    /// <inheritdoc cref="KevaRange.KeepsMoment"/>
+    public bool KeepsMoment { get; init; }
+
     /// <summary>For a batch of one group's keys: the group in which the client expects all keys.</summary>
     public KeyGroup? Group { get; init; }
 

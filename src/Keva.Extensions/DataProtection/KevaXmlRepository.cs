@@ -1,5 +1,6 @@
 using System.Xml.Linq;
 using Keva.Client;
+using Keva.Client.Requests;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 
 namespace Keva.Extensions.DataProtection;
@@ -64,7 +65,7 @@ internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDel
     private async Task<List<StoredElement>> ReadAsync()
     {
         var elements = new List<StoredElement>();
-        await foreach (var entry in reader.ListAsync(prefix).ConfigureAwait(false))
+        foreach (var entry in await ListRequests.ReadAllAsync(reader, prefix).ConfigureAwait(false))
         {
             elements.Add(new StoredElement(entry.Key, XElement.Parse(entry.Text)));
         }

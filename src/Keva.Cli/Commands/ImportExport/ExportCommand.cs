@@ -11,8 +11,8 @@ internal static class ExportCommand
 {
     private const string Description = """
         Prints keys with their values as JSON, one per line: {"key":"a","val":"1"}. A value that is not text appears as base64, in the
-        property val64. A key that expires also has the property ttl. 'keva import' reads this output. If keys change during the export,
-        the output may have their old or their new values. For a consistent copy, use 'keva backup'.
+        property val64. A key that expires also has the property ttl. 'keva import' reads this output. The export shows the keys of one
+        moment, even if they change meanwhile.
 
         Example:
           keva export users/
@@ -34,8 +34,8 @@ internal static class ExportCommand
         node.AddTo(export);
         export.SetAction((parsed, cancellation) => node.RunAsync(parsed, (connection, _) =>
         {
-            var range = new KevaRange { Prefix = parsed.GetValue(prefix) ?? "", WithValues = true };
-            return RunAsync(connection, range with { SkipsUnavailable = parsed.GetValue(skip) }, cancellation);
+            var range = new KevaRange { Prefix = parsed.GetValue(prefix) ?? "", SkipsUnavailable = parsed.GetValue(skip) };
+            return RunAsync(connection, range, cancellation);
         }));
         return export;
     }
@@ -44,57 +44,35 @@ internal static class ExportCommand
     {
         await using var cluster = new KevaClient(connection.ForCluster(Timeout));
         using var progress = new ProgressLine(isAlone: Console.IsOutputRedirected);
-        var exported = 0L;
-        var ofSessions = 0L;
-        var ended = 0L;
-        var skipped = new SortedSet<string>(StringComparer.Ordinal);
-        do
+        var export = new Export(StandardStreams.Output);
+        var isFirst = true;
+        await export.RunAsync(range, next =>
         {
             // If the cluster cannot serve the first page, the user should learn that at once. For later pages, retry until the cluster is
             // available again.
-            var page = await (range.After is null ? connection.Keys : cluster).ListPageAsync(range, cancellation);
-            skipped.UnionWith(page.Skipped ?? []);
-            var lines = new ExportLines();
-            foreach (var key in page.Keys)
-            {
-                if (key.IsOfSession)
-                {
-                    ofSessions++;
-                }
-                else if (key.TimeToLive == TimeSpan.Zero)
-                {
-                    ended++;
-                }
-                else
-                {
-                    lines.Add(key);
-                    exported++;
-                }
-            }
-
-            StandardStreams.Output.Write(lines.Written);
-            progress.Print(() => CountText.Of(exported, "key"));
-            range = range.NextRange(page);
-        }
-        while (range.After is not null);
-
+            var client = isFirst ? connection.Keys : cluster;
+            isFirst = false;
+            progress.Print(() => CountText.Of(export.Exported, "key"));
+            return client.ListPageAsync(next, cancellation);
+        });
         progress.Dispose();
-        foreach (var space in skipped)
+        foreach (var space in export.Skipped)
         {
             Terminal.Error($"the export lacks the keys of {Terminal.OneLine(NameList.JoinSpaces([space]))}, which does not serve");
         }
 
-        if (ended > 0)
+        if (export.Expired > 0)
         {
             // Usually the cluster deletes these expired keys a moment later, so the export loses nothing by omitting them. But if a clock
             // is wrong, the keys may stay in the cluster, so tell the user that they were left out.
-            Terminal.Error(
-                string.Create(CultureInfo.InvariantCulture, $"keys left out, because they have expired by the node's clock: {ended}"));
+            Terminal.Error(string.Create(
+                CultureInfo.InvariantCulture, $"keys left out, because they have expired by the node's clock: {export.Expired}"));
         }
 
-        if (ofSessions > 0)
+        if (export.OfSessions > 0)
         {
-            Terminal.Error(string.Create(CultureInfo.InvariantCulture, $"keys left out, because they end with a session: {ofSessions}"));
+            Terminal.Error(
+                string.Create(CultureInfo.InvariantCulture, $"keys left out, because they end with a session: {export.OfSessions}"));
         }
 
         return ExitCode.Ok;

@@ -16,6 +16,7 @@ internal static class KvListCommand
     private const string Description = """
         Lists keys in bytewise order, one per line. With --values, a tab and the value follow each key. Line breaks, tabs and non-text bytes
         in keys and values appear as escapes, such as \x0a. With --format json, keys and values appear without these escapes.
+        The list shows the keys of one moment.
 
         Example:
           keva kv list
@@ -47,6 +48,7 @@ internal static class KvListCommand
                 WithValues = parsed.GetValue(values),
                 Consistency = parsed.GetValue(stale) ? KevaConsistency.Stale : KevaConsistency.Linearizable,
                 SkipsUnavailable = parsed.GetValue(skip),
+                KeepsMoment = true,
             };
             var pages = ReadAsync(
                 connection.Keys, range, parsed.GetResult(limit) is null ? int.MaxValue : parsed.GetValue(limit), cancellation);
@@ -56,10 +58,7 @@ internal static class KvListCommand
         return list;
     }
 
-    /// <summary>
-    /// Reads the keys page by page, until the requested number of keys is reached. The pages are not one snapshot: each page shows the
-    /// store as it was when that page was requested.
-    /// </summary>
+    /// <summary>Reads the keys page by page, until the requested number of keys is reached.</summary>
     private static async IAsyncEnumerable<IReadOnlyList<KevaKey>> ReadAsync(
         KevaClient client, KevaRange range, int maxKeys, [EnumeratorCancellation] CancellationToken cancellation)
     {

@@ -1,0 +1,66 @@
+using System.Text;
+using Keva.Cli.Commands.ImportExport;
+using Keva.Client;
+
+namespace Keva.Cluster.Tests.CommandLine;
+
+/// <summary>What an export does if the cluster loses its moment.</summary>
+[Trait(Tier.Name, Tier.Quick)]
+public sealed class ExportTests
+{
+    private int attempts;
+
+    [Fact]
+    public async Task An_export_that_has_printed_nothing_begins_again()
+    {
+        using var output = new MemoryStream();
+        var export = new Export(output);
+
+        await export.RunAsync(new KevaRange(), range => ReadPage(range, failures: 1));
+
+        Assert.Equal([LineOf("a", 2), LineOf("b", 2)], LinesOf(output));
+        Assert.Equal(2, export.Exported);
+    }
+
+    [Fact]
+    public async Task An_export_that_has_printed_keys_fails()
+    {
+        using var output = new MemoryStream();
+        var export = new Export(output, maxHeldBytes: 1);
+
+        var error = await Assert.ThrowsAsync<KevaException>(() => export.RunAsync(new KevaRange(), range => ReadPage(range, failures: 1)));
+
+        Assert.Equal("compacted", error.Code);
+        Assert.Equal([LineOf("a", 1)], LinesOf(output));
+    }
+
+    [Fact]
+    public async Task An_export_that_always_loses_its_moment_gives_up()
+    {
+        using var output = new MemoryStream();
+
+        await Assert.ThrowsAsync<KevaException>(() => new Export(output).RunAsync(new KevaRange(), range => ReadPage(range, failures: 9)));
+
+        Assert.Equal((3, 0), (attempts, output.Length));
+    }
+
+    private static string LineOf(string key, int attempt) => $$"""{"key":"{{key}}","val":"attempt {{attempt}}"}""";
+
+    private static string[] LinesOf(MemoryStream output) =>
+        Encoding.UTF8.GetString(output.ToArray()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+
+    /// <param name="failures">In this many attempts, the second page fails.</param>
+    private Task<KevaPage> ReadPage(KevaRange range, int failures)
+    {
+        Assert.True(range.KeepsMoment);
+        var isFirst = range.After is null;
+        attempts += isFirst ? 1 : 0;
+        if (!isFirst && attempts <= failures)
+        {
+            return Task.FromException<KevaPage>(new KevaException("compacted", "The moment is lost."));
+        }
+
+        var key = new KevaKey(isFirst ? "a" : "b", Revision: 1) { Value = Encoding.UTF8.GetBytes($"attempt {attempts}") };
+        return Task.FromResult(new KevaPage([key], [], isFirst ? "a" : null, Revision: 1));
+    }
+}

@@ -13,7 +13,8 @@ internal sealed record CapacityPlan(MemoryBudgets Budgets, int LimitStep)
     private const int ChargePerKey = 100;
 
     /// <summary>Groups with one order of revisions need some history, whatever the settings say.</summary>
-    public static MemoryBudgets Healed { get; } = MemoryBudgets.Unlimited with { OrderedHistoryBytes = 100_000 };
+    public static MemoryBudgets Healed { get; } =
+        MemoryBudgets.Unlimited with { OrderedHistoryBytes = 100_000, KeptMomentBytes = 100_000 };
 
     public static CapacityPlan Draw(SeededRandom random, WorkloadPlan workload, NodeSettings settings)
     {

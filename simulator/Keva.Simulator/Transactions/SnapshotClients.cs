@@ -53,6 +53,7 @@ internal sealed class SnapshotClients(SimulatedCluster cluster, ServiceCaller ca
     {
         var (invoked, found) = (cluster.World.Now, AbsentKeys(prefix));
         var range = new KeyRange { Prefix = Bytes(prefix), Limit = random.Pick([3, 100]), WithValues = true };
+        range = range with { KeepsMoment = random.Chance(0.5) };
         while (await caller.CallAsync(services => services.Keys.ListAsync(range), new() { Error = NoAnswer }) is { Error: null } page)
         {
             page.Keys.ToList().ForEach(key => found[ClientValue.KeyText(key.Key.Span)] = KeyVersion.Of(key.Value.Span, key.ModRevision));

@@ -134,6 +134,11 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
     {
         var began = rules.Now;
         var isOrdered = IsOrdered(machine);
+        if (range.After.IsEmpty)
+        {
+            range = range with { KeepsMoment = random.Chance(0.5) };
+        }
+
         Ask(machine, new ClientListing(range, ReadConsistency.Linearizable), reply =>
         {
             if (reply is not ListOutcome { Error: null } page)

@@ -12,8 +12,8 @@ namespace Keva.Cluster.Tests.Setup;
 public sealed class SystemdTests(ITestOutputHelper output) : IAsyncLifetime
 {
     // The names of the archives in UPGRADES.md. Old contains the previous release, and New the program under test.
-    private const string Old = "keva-1.2.0-linux-x64";
-    private const string New = "keva-1.3.0-linux-x64";
+    private const string Old = "keva-1.3.0-linux-x64";
+    private const string New = "keva-2.0.0-linux-x64";
     private const string Unit = "/etc/systemd/system/keva.service";
     private const string Upgrade = $"{New}/keva restart {New}.tar.gz < operate.token";
 

@@ -108,7 +108,7 @@ public enum KevaError
     /// <summary>Returned when a request has no valid token. Nothing was done.</summary>
     Unauthenticated,
 
-    /// <summary>Returned when the token of a request does not have the necessary right. Nothing was done.</summary>
+    /// <summary>Returned when the token of a request lacks a right, or the node does not admit the client. Nothing was done.</summary>
     Forbidden,
 
     /// <summary>

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # What scripts/test and scripts/search share: builds, test runs, and the report. The caller sets $results and $stages.
 
 refuse() {
@@ -35,7 +36,7 @@ prepare_run() {
 
 # Arguments: a name, and a command. Runs the command, and writes its duration and its result to the file "result" for the report.
 record() {
-  local name=$1 began=$SECONDS result=ok place=$results/$1
+  local name=$1 began=$SECONDS result=ok place=${results:?}/$1
   shift
   echo "== $name"
   mkdir -p "$place"
@@ -52,7 +53,7 @@ record() {
 is_wanted() {
   local name
   for name; do
-    ! is_among "$name" "$stages" || return 0
+    ! is_among "$name" "${stages:?}" || return 0
   done
   return 1
 }
@@ -103,10 +104,10 @@ run_timed() {
   KEVA_TIME_LIMITS=1 run_nodes "$1" -- xUnit.ParallelizeTestCollections=false
 }
 
-# Arguments: the names of builds and stages. Fails if one of them has failed.
+# Argument: a list of the names of builds and stages. Fails if one of them has failed.
 report() {
   local name file files=()
-  for name; do
+  for name in $1; do
     for file in "$results/$name/result" "$results/$name"/*.trx; do
       [ ! -e "$file" ] || files+=("$file")
     done

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Stand-ins for the base images of deploy/Containerfile, for a machine that reaches no container registry. They consist of Debian 12 and
 # this machine's .NET. The caller sets $work, and defines podman.
 
@@ -9,7 +10,7 @@ debian_root() {
   if [ ! -d "$directory" ]; then
     mirror=$(debian_mirror)
     mkdir -p "${directory%/*}"
-    debootstrap --variant=minbase --include=ca-certificates,git,libicu72 bookworm "$directory.$$" ${mirror:+"$mirror"} >"$work/log" 2>&1 ||
+    debootstrap --variant=minbase --include=ca-certificates,git,libicu72 bookworm "$directory.$$" ${mirror:+"$mirror"} >"${work:?}/log" 2>&1 ||
       { tail "$work/log" >&2 && rm -rf --one-file-system "$directory.$$" && return 1; }
     rm "$directory.$$"/var/cache/apt/archives/*.deb "$directory.$$/etc/ssl/certs/ca-certificates.crt"
     mv --no-target-directory "$directory.$$" "$directory"

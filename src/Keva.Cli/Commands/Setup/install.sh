@@ -22,8 +22,8 @@ release=/opt/keva
 
 # If the script created the directory while its mount is missing, backups would go to the root disk unnoticed.
 for place in /var/backups $backups; do
-  if findmnt --fstab --nocanonicalize --mountpoint $place || systemctl cat "$(echo "${place#/}" | tr / -).mount"; then
-    findmnt --nocanonicalize --mountpoint $place || missing=$place
+  if findmnt --fstab --nocanonicalize --mountpoint "$place" || systemctl cat "$(echo "${place#/}" | tr / -).mount"; then
+    findmnt --nocanonicalize --mountpoint "$place" || missing=$place
   fi
 done >/dev/null 2>&1
 [ -z "${missing:-}" ] || refuse "$missing is configured as a mount, but is not mounted. Mount it first."

@@ -15,7 +15,7 @@ internal sealed record BackupSettings(string Directory, TimeSpan Interval, int K
     public const string OwnFolder = "backups";
 
     /// <summary>Whether <see cref="Directory"/> is the <see cref="OwnFolder"/>. The node creates it, and gives it a budget.</summary>
-    public bool IsOwnFolder { get; init; }
+    internal bool IsOwnFolder { get; init; }
 
     public bool Changes { get; init; }
 

@@ -10,7 +10,7 @@ internal sealed record KeepMoment(ReadOnlyMemory<byte> Prefix, long Revision, Re
 /// <summary>The keys with one prefix at one revision, which a replica keeps for the later pages of a list.</summary>
 internal sealed class KeptMoment(byte[] prefix, long revision)
 {
-    public ReadOnlyMemory<byte> Prefix => prefix;
+    public byte[] Prefix => prefix;
 
     public long Revision => revision;
 
@@ -22,6 +22,9 @@ internal sealed class KeptMoment(byte[] prefix, long revision)
 
     /// <summary>Where the latest page began. The client may ask for that page again.</summary>
     public byte[] Position { get; set; } = [];
+
+    /// <summary>Whether the list has got beyond the first keys of its prefix.</summary>
+    public bool IsContinued => Position.Length > 0;
 
     /// <inheritdoc cref="KeepMoment.IsFinished"/>
     public bool IsFinished { get; set; }

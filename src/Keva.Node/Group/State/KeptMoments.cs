@@ -70,7 +70,7 @@ internal sealed class KeptMoments(KeyHistory history, NodeMemory.Account memory,
     {
         for (var i = FirstFrom(revision); i < moments.Count && moments[i].Revision == revision; i++)
         {
-            if (moments[i].IsShared && moments[i].Prefix.Span.SequenceEqual(prefix.Span))
+            if (moments[i].IsShared && moments[i].Prefix.AsSpan().SequenceEqual(prefix.Span))
             {
                 moments[i].UsedAt = Now;
                 return moments[i];
@@ -167,7 +167,7 @@ internal sealed class KeptMoments(KeyHistory history, NodeMemory.Account memory,
 
         if (moments.Count == MaxCount)
         {
-            Close(moments.MinBy(other => (!other.IsFinished, other.UsedAt))!);
+            Close(FindLeastNeeded());
         }
 
         moment.UsedAt = Now;
@@ -175,6 +175,15 @@ internal sealed class KeptMoments(KeyHistory history, NodeMemory.Account memory,
         moments.Insert(FirstFrom(moment.Revision), moment);
         OnAdded(changes.Sum(Retain));
         return moment.IsDropped ? null : moment;
+    }
+
+    /// <summary>
+    /// A caller that reads only first pages leaves many unfinished moments, usually of one prefix. These go before another caller's list.
+    /// </summary>
+    private KeptMoment FindLeastNeeded()
+    {
+        var counts = moments.CountBy(moment => moment.Prefix, BytesComparer.Instance).ToDictionary(BytesComparer.Instance);
+        return moments.MinBy(moment => (!moment.IsFinished, moment.IsContinued, -counts[moment.Prefix], moment.UsedAt))!;
     }
 
     /// <summary>Returns how many bytes that takes.</summary>
@@ -196,7 +205,7 @@ internal sealed class KeptMoments(KeyHistory history, NodeMemory.Account memory,
     {
         var key = change.Record.Key;
         Drop(moment => moment.Revision < change.Revision
-            && (change.IsSummary ? MovedKeys.Overlap(key.Span, moment.Prefix.Span) : moment.Covers(key.Span)));
+            && (change.IsSummary ? MovedKeys.Overlap(key.Span, moment.Prefix) : moment.Covers(key.Span)));
     }
 
     private void OnSystemChange(KeyChange change, SpaceTable table)
@@ -246,16 +255,16 @@ internal sealed class KeptMoments(KeyHistory history, NodeMemory.Account memory,
     }
 
     /// <summary>
-    /// From half of the node's budget on, gives up the keys that the lists have read already. If that is not enough, gives up the moment
-    /// that costs most. The next pass of the sweep frees the records.
+    /// From half of the node's budget on, gives up the keys that the lists have read already. If that is not enough, gives up the moments
+    /// that cost most. The next pass of the sweep frees the records.
     /// </summary>
     private void MakeRoom()
     {
         var used = memory.Node.KeptMomentBytes;
         var isLargeUser = replaced.Bytes >= used / memory.Node.GroupCount;
-        if (wasShortOfMemory && used > Budget / 4 * 3 && isLargeUser && moments.MaxBy(moment => moment.SweptBytes) is { } largest)
+        if (wasShortOfMemory && used > Budget / 4 * 3 && isLargeUser)
         {
-            Close(largest);
+            DropCostliest(Math.Min(used - (Budget / 2), replaced.Bytes / 2));
         }
 
         wasShortOfMemory = used > Budget / 2;
@@ -272,6 +281,22 @@ internal sealed class KeptMoments(KeyHistory history, NodeMemory.Account memory,
                 moment.Start = moment.Position;
             }
         }
+    }
+
+    private void DropCostliest(long bytes)
+    {
+        HashSet<KeptMoment> costliest = [];
+        foreach (var moment in moments.Where(moment => moment.SweptBytes > 0).OrderByDescending(moment => moment.SweptBytes))
+        {
+            costliest.Add(moment);
+            bytes -= moment.SweptBytes;
+            if (bytes <= 0)
+            {
+                break;
+            }
+        }
+
+        Drop(costliest.Contains);
     }
 
     private KeptMoment? FindNeeding(ReadOnlySpan<byte> key, long from, long until)

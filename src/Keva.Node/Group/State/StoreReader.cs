@@ -82,7 +82,7 @@ internal sealed class StoreReader(CheckpointHistory history, KeptMoments moments
     // The router's notice comes a little later. By then, large writes may have pushed the moment out of the recent changes.
     private ListOutcome List(StateMachine state, KeyRange range, TimeSpan clockLag)
     {
-        if (range is { KeepsMoment: true, Revision: > 0 })
+        if (range is { KeepsMoment: true, Revision: > 0 } && range.Revision <= state.Revision)
         {
             moments.Keep(new KeepMoment(range.Prefix, range.Revision, range.After), state.Spaces);
         }

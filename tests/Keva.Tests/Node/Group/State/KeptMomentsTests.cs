@@ -194,6 +194,25 @@ public sealed class KeptMomentsTests
         Assert.Null(moments.Find(Bytes("other/"), slow.Revision + 1));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2000)]
+    public void A_caller_that_abandons_many_lists_ends_no_other_list(int valueBytes)
+    {
+        Do(Set("slow", 1));
+        var slow = new KeyRange { Prefix = Bytes("slow"), Revision = Keep(Bytes("slow")) };
+        for (var i = 0; i < 2 * KeptMoments.MaxCount; i++)
+        {
+            time.Advance(TimeSpan.FromMilliseconds(1));
+            Keep(Bytes("other/"));
+            Do(valueBytes == 0 ? Set("slow", 2) : Set("other/1", valueBytes));
+        }
+
+        Do(Set("slow", 2));
+
+        Assert.Equal(["slow:1"], NamesOf(List(slow)));
+    }
+
     private static IEnumerable<string> NamesOf(ListOutcome page) => page.Keys
         .Select(key => string.Create(CultureInfo.InvariantCulture, $"{Encoding.UTF8.GetString(key.Key.Span)}:{key.ValueLength}"))
         .Concat(page.Prefixes.Select(prefix => Encoding.UTF8.GetString(prefix.Span)))

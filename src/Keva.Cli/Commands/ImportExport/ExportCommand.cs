@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Keva.Cli.Commands.Backups;
+using Keva.Cli.Commands.Keys;
 using Keva.Client;
 using Keva.Node.Base.Text;
 
@@ -46,14 +47,16 @@ internal static class ExportCommand
         using var progress = new ProgressLine(isAlone: Console.IsOutputRedirected);
         var export = new Export(StandardStreams.Output);
         var isFirst = true;
-        await export.RunAsync(range, next =>
+        await export.RunAsync(range, async next =>
         {
             // If the cluster cannot serve the first page, the user should learn that at once. For later pages, retry until the cluster is
             // available again.
             var client = isFirst ? connection.Keys : cluster;
             isFirst = false;
             progress.Print(() => CountText.Of(export.Exported, "key"));
-            return client.ListPageAsync(next, cancellation);
+            var page = await client.ListPageAsync(next, cancellation);
+            ListMoment.WarnIfNotKept(next, page);
+            return page;
         });
         progress.Dispose();
         foreach (var space in export.Skipped)

@@ -16,7 +16,7 @@ internal static class KvListCommand
     private const string Description = """
         Lists keys in bytewise order, one per line. With --values, a tab and the value follow each key. Line breaks, tabs and non-text bytes
         in keys and values appear as escapes, such as \x0a. With --format json, keys and values appear without these escapes.
-        The list shows the keys of one moment.
+        Without --stale, the list shows the keys of one moment.
 
         Example:
           keva kv list
@@ -73,6 +73,11 @@ internal static class KvListCommand
 
             yield return page.Keys;
             maxKeys -= page.Keys.Count;
+            if (maxKeys > 0 && range.Consistency != KevaConsistency.Stale)
+            {
+                ListMoment.WarnIfNotKept(range, page);
+            }
+
             range = range.NextRange(page);
         }
         while (range.After is not null && maxKeys > 0);

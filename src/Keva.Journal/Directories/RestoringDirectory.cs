@@ -14,8 +14,7 @@ public sealed class RestoringDirectory : IDisposable
     private const string MarkerName = "restore-unfinished";
 
     private const string MarkerText =
-        "'keva restore' has not finished here. Run the same command again: it starts from the beginning. "
-        + "This directory contains nothing else.\n";
+        "'keva restore' has not finished here. Run the same command again: it starts from the beginning.\n";
 
     // The name prefixes of all files that a restore creates, including the lock files.
     private static readonly string[] OwnPrefixes = ["checkpoint.", "space-", "journal.db", "node.json", "lock", MarkerName];
@@ -125,6 +124,7 @@ public sealed class RestoringDirectory : IDisposable
         var isUnfinished = File.Exists(MarkerPathIn(path));
         var found = Directory.EnumerateFileSystemEntries(path)
             .Select(entry => Path.GetFileName(entry))
+            .Where(name => name != WorkingDirectory.BackupFolder)
             .FirstOrDefault(name => !(isUnfinished ? IsOwn(name) : PrecedesMarker(name)));
         if (found is not null)
         {

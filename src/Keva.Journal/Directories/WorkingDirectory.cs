@@ -23,6 +23,9 @@ public sealed class WorkingDirectory : IDisposable
         "node.json*", "lock", "lock.pid", "committed", "recovery-scratch",
     ];
 
+    /// <summary>The folder for the node's own backups. It is no part of the node's data, and may be all that is left of that data.</summary>
+    internal const string BackupFolder = "backups";
+
     private readonly DirectoryLock held;
 
     private WorkingDirectory(string path, DirectoryLock held)

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Keva.Journal.Directories;
 using Keva.Node.Configuration.Layers;
 
 namespace Keva.Node.Recovery.Scheduled;
@@ -12,7 +13,7 @@ internal sealed record BackupSettings(string Directory, TimeSpan Interval, int K
     public const string None = "none";
 
     /// <summary>The folder in the working directory that has the backups, unless the user names a directory.</summary>
-    public const string OwnFolder = "backups";
+    public const string OwnFolder = WorkingDirectory.BackupFolder;
 
     /// <summary>Whether <see cref="Directory"/> is the <see cref="OwnFolder"/>. The node creates it, and gives it a budget.</summary>
     internal bool IsOwnFolder { get; init; }

@@ -187,7 +187,7 @@ internal sealed class ChangeArchiver(BackupSettings settings, BackupPorts ports,
         settings.ChangesMaxBytes,
         () => new JournalReserve(ports.LowDiskBytes).FindRoom(ports.QueryJournalDisk(), directory.Disk.FindFreeBytes()))
     {
-        Budget = settings.IsOwnFolder ? new BudgetKeeper(directory.Disk, ports) : null,
+        Budget = settings.IsOwnFolder ? new BudgetKeeper(directory.Disk, ports, settings.Keep) : null,
     };
 
     private async Task<ChainLink> LinkAsync(long backup)

@@ -29,11 +29,15 @@ internal sealed class BackupBudget
     private readonly long usedBytes;
     private readonly long budget;
 
+    // So many of the older items are a former cluster's, and have outlived a whole round of the present cluster's backups.
+    private readonly int outdatedCount;
+
     /// <param name="files">The files whose names begin with the node's name.</param>
     /// <param name="owner">The node's name and the id of its present cluster.</param>
     /// <param name="disk">Null if the disk's usage is unknown.</param>
     /// <param name="lowDiskBytes">The setting <c>warnings.low-disk-bytes</c>.</param>
-    public BackupBudget(IReadOnlyList<(string Name, long Bytes)> files, string owner, DiskUsage? disk, long lowDiskBytes)
+    /// <param name="keep">The setting <c>backup.keep</c>.</param>
+    public BackupBudget(IReadOnlyList<(string Name, long Bytes)> files, string owner, DiskUsage? disk, long lowDiskBytes, int keep)
     {
         this.disk = disk;
         var own = OwnFiles.Of(files, owner);
@@ -47,6 +51,7 @@ internal sealed class BackupBudget
         }
 
         older.Sort((one, other) => Nullable.Compare(one.Backup?.Time, other.Backup?.Time));
+        outdatedCount = own.Backups.Keys.Count(backup => backup.IsComplete) >= keep ? older.Count : 0;
         AddOwn(own);
         usedBytes = older.Concat(newest).Sum(item => item.Bytes) + own.Backups.Where(IsUnfinished).Sum(backup => backup.Value);
 
@@ -69,9 +74,9 @@ internal sealed class BackupBudget
         List<string> expired = [];
         var used = usedBytes;
         var backupBytes = older.Concat(newest).Sum(item => item.BackupBytes);
-        foreach (var item in older)
+        foreach (var (index, item) in older.Index())
         {
-            if (backupBytes <= budget / 2 && used + wantedBytes <= budget)
+            if (index >= outdatedCount && backupBytes <= budget / 2 && used + wantedBytes <= budget)
             {
                 break;
             }
@@ -94,7 +99,10 @@ internal sealed class BackupBudget
         var olderBytes = older.Sum(item => item.Bytes);
         var isDiskFilling = disk?.FreeBytes + olderBytes < reserve / 2;
         var roomBesideNewest = budget - (usedBytes - olderBytes);
-        var fitsOnlyAlone = wasRefused && disk?.CheckpointBytes > roomBesideNewest && disk.CheckpointBytes <= budget;
+
+        // With spread keys, a backup is larger than this node's checkpoints.
+        var nextBytes = newest.Select(item => item.BackupBytes).Append(disk?.CheckpointBytes ?? 0).Max();
+        var fitsOnlyAlone = wasRefused && nextBytes > roomBesideNewest && nextBytes <= budget;
         if (newest.Count == 0 || !(isDiskFilling || fitsOnlyAlone))
         {
             return MakeRoom(wantedBytes: 0);

@@ -60,7 +60,7 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
     public BackupFiles Files => LazyInitializer.EnsureInitialized(ref field, () => new BackupFiles(ports.OpenDirectory(), Describe));
 
     /// <summary>Null for a directory that the user has named.</summary>
-    private BudgetKeeper? Budget => field ??= settings.IsOwnFolder ? new(directory.Disk, ports) : null;
+    private BudgetKeeper? Budget => field ??= settings.IsOwnFolder ? new(directory.Disk, ports, settings.Keep) : null;
 
     private TimeSpan Now => clock.GetElapsedTime(startedAt);
 

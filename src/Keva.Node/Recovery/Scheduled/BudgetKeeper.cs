@@ -5,7 +5,8 @@ using Keva.Node.Recovery.Backups;
 namespace Keva.Node.Recovery.Scheduled;
 
 /// <summary>Carries out what a <see cref="BackupBudget"/> decides. Call its methods only on a thread of the directory.</summary>
-internal sealed class BudgetKeeper(IBackupDisk disk, BackupPorts ports)
+/// <param name="keep">The setting <c>backup.keep</c>.</param>
+internal sealed class BudgetKeeper(IBackupDisk disk, BackupPorts ports, int keep)
 {
     private volatile bool wasRefused;
 
@@ -41,7 +42,7 @@ internal sealed class BudgetKeeper(IBackupDisk disk, BackupPorts ports)
     // Some file systems report no sizes.
     private DiskUsage? QueryDisk() => ports.QueryJournalDisk() is { SizeBytes: > 0 } usage ? usage : null;
 
-    private BackupBudget Measure(string owner) => new(disk.List(prefix: ""), owner, QueryDisk(), ports.LowDiskBytes);
+    private BackupBudget Measure(string owner) => new(disk.List(prefix: ""), owner, QueryDisk(), ports.LowDiskBytes, keep);
 
     private BudgetPlan CarryOut(BudgetPlan plan)
     {

@@ -27,7 +27,7 @@ public sealed class BackupBudgetTests
     {
         var disk = new DiskUsage(FreeBytes: 400 * MiB, SizeBytes: 512 * MiB, JournalBytes: 20 * MiB, CheckpointBytes: 2 * MiB);
 
-        Assert.Equal(250 * MiB, new BackupBudget([], Owner, disk, lowDiskBytes: GiB).MakeRoom(wantedBytes: 0).Room);
+        Assert.Equal(250 * MiB, new BackupBudget([], Owner, disk, lowDiskBytes: GiB, keep: 24).MakeRoom(wantedBytes: 0).Room);
     }
 
     [Fact]
@@ -104,6 +104,18 @@ public sealed class BackupBudgetTests
         Assert.Equal((0, 0), (plan.Expired.Count, plan.Room));
     }
 
+    [Theory]
+    [InlineData(4, false)]
+    [InlineData(3, true)]
+    public void The_files_of_a_former_cluster_go_once_the_present_cluster_has_all_its_backups(int keep, bool areGone)
+    {
+        files.AddRange(FilesOf(Former, 7));
+
+        var plan = BudgetOf(freeBytes: 100 * GiB, keep: keep).MakeRoom(wantedBytes: 0);
+
+        Assert.Equal(areGone ? FilesOf(Former, 7).Select(file => file.Name) : [], plan.Expired);
+    }
+
     private static string BackupOf(string owner, int number, string extension = BackupName.Complete) =>
         new BackupName(owner, number, DateTimeOffset.UnixEpoch.AddHours(number), extension).ToString();
 
@@ -113,6 +125,6 @@ public sealed class BackupBudgetTests
         (BackupOf(owner, number), 10 * MiB),
     ];
 
-    private BackupBudget BudgetOf(long freeBytes, long dataBytes = 0) =>
-        new(files, Owner, new DiskUsage(freeBytes, SizeBytes: 200 * GiB, JournalBytes: 0, dataBytes), lowDiskBytes: GiB);
+    private BackupBudget BudgetOf(long freeBytes, long dataBytes = 0, int keep = 24) =>
+        new(files, Owner, new DiskUsage(freeBytes, SizeBytes: 200 * GiB, JournalBytes: 0, dataBytes), lowDiskBytes: GiB, keep);
 }

@@ -15,6 +15,9 @@ internal sealed class CloseChanges(IBackupDisk disk, ClusterFiles cluster, Undon
 {
     private readonly KeyInterval keys = undone.IsOneKey ? KeyInterval.ForKey(undone.Prefix) : KeyInterval.ForPrefix(undone.Prefix);
 
+    /// <summary>Usually an expiry does not count, because no undo brings an expired key back.</summary>
+    public bool CountsExpiries { get; init; }
+
     /// <summary>
     /// Returns the revisions of the states that the keys may have had at the time, oldest first. The files tell the state only if there is
     /// one such revision.
@@ -93,10 +96,10 @@ internal sealed class CloseChanges(IBackupDisk disk, ClusterFiles cluster, Undon
         return (found, IsComplete: false);
     }
 
-    // An expiry does not count, because no undo brings an expired key back.
     private bool Concerns(in Change change) => change.Kind switch
     {
         ChangeKind.Set or ChangeKind.Deleted => keys.Contains(change.Key),
+        ChangeKind.Expired => CountsExpiries && keys.Contains(change.Key),
         ChangeKind.RangeDeleted => !DeletedRange.From(change)!.Keys.Intersect(keys).IsEmpty,
         _ => false,
     };

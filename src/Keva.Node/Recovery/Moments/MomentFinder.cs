@@ -274,21 +274,36 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
             return null;
         }
 
-        // In a moment with thousands of revisions, several have the mark.
-        List<long> revisions = [.. found.Revisions.Order()];
-        if (revisions.Count > 1 && UndoneKeys is { } keys)
-        {
-            var changes = new CloseChanges(disk, cluster, keys, onFrame);
-            var changed = changes.FindRevisions([found.Start], time, after: revisions[0] - 1, upTo: revisions[^1]);
-            revisions = revisions.Intersect(changed).ToList() is [_, ..] some ? some : revisions;
-        }
-
+        var revisions = NarrowMarked([.. found.Revisions.Order()], found.Start, time);
         if (revisions is not [var revision])
         {
             throw Choice($"{target} fits several revisions", revisions);
         }
 
         return FindExactly(revision, MarkedTime.WithoutMark(time)) is { } point ? point with { IsMarked = true } : null;
+    }
+
+    /// <summary>
+    /// In a moment with thousands of revisions, several have the mark. That is usual with spread keys, whose revisions follow the clock.
+    /// But a history prints only revisions that have changed a key.
+    /// </summary>
+    /// <param name="revisions">In order.</param>
+    private List<long> NarrowMarked(List<long> revisions, StoredBackup start, DateTimeOffset time)
+    {
+        if (revisions.Count > 1 && UndoneKeys is { } keys)
+        {
+            var own = FindChanges(keys);
+
+            // If the keys did not change in between, all these revisions give the same undo.
+            revisions = own.Exists(change => change >= revisions[0]) ? Among(own) : [revisions[0]];
+        }
+
+        return revisions.Count > 1 ? Among(FindChanges(new UndoneKeys([], IsOneKey: false))) : revisions;
+
+        List<long> FindChanges(UndoneKeys of) => new CloseChanges(disk, cluster, of, onFrame) { CountsExpiries = true }
+            .FindRevisions([start], time, after: revisions[0] - 1, upTo: revisions[^1]);
+
+        List<long> Among(List<long> changes) => revisions.Intersect(changes).ToList() is [_, ..] some ? some : revisions;
     }
 
     /// <param name="revisions">In order.</param>

@@ -126,6 +126,21 @@ public sealed class UndoTimeTests : IDisposable
     }
 
     [Fact]
+    public async Task A_time_that_fits_several_revisions_is_taken_if_they_all_give_the_same_undo()
+    {
+        for (var write = 0; write < 9_500; write++)
+        {
+            first.Run(Set("other", write.ToString(CultureInfo.InvariantCulture)));
+        }
+
+        first.Save();
+        var other = await new KeyPast(new BackupDisk(directory.Path), await ReadAsync(directory.Path), Bytes("other"), static _ => { })
+            .ReadAsync(default).SingleAsync(value => Encoding.UTF8.GetString(value.Value) == "7");
+
+        Assert.Equal(other.Moment.Revision, (await FindAsync(new RestoreTarget(Time: other.Time))).Moment.Revision);
+    }
+
+    [Fact]
     public void A_time_that_has_lost_digits_names_no_revision()
     {
         for (var revision = 0L; revision < 20_000; revision++)

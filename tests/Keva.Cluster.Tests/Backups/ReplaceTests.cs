@@ -67,6 +67,7 @@ public sealed partial class ReplaceTests(ITestOutputHelper output) : IDisposable
         await node.WaitUntilChangesAreSavedAsync();
         await BulkLoad.RunAsync([node.UserPort], connections: 8, Keys, "old"u8.ToArray());
         await WaitForRevisionAsync(backups.Path, await SetAsync(node, "x", "other"));
+        await node.WaitUntilEarlierWritesAreSavedAsync();
         var before = DateTime.UtcNow.ToString("o", CultureInfo.InvariantCulture);
         await node.WaitUntilEarlierWritesAreSavedAsync();
         var mistake = await node.Client.SendAsync(HttpMethod.Delete, "/v1/storage/keys?prefix=bulk/");

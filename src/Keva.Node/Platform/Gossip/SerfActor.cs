@@ -256,7 +256,9 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
             return;
         }
 
-        var next = seeds.Next(serf.HasOthersAlive, isJoining, peers);
+        // Gossip may know a seed that has refused this node. Only another attempt can end that refusal.
+        var asksForAdmission = isJoining || refusal is not null;
+        var next = seeds.Next(serf.HasOthersAlive, asksForAdmission, peers);
         var isNew = seeds.IsFirstAttempt;
         Timers.StartSingleTimer(JoinSeedsDue.Instance, JoinSeedsDue.Instance, seeds.NextBackoff());
         if (next.Count > 0)
@@ -271,7 +273,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
             // reconnecting to the other half of a split cluster, so it accepts the events that it has missed.
             Join(new JoinAttempt(next, ignoreOldEvents: !serf.HasOthersAlive, Finished)
             {
-                SkipsKnownNodes = serf.HasOthersAlive && !isJoining,
+                SkipsKnownNodes = serf.HasOthersAlive && !asksForAdmission,
             });
         }
 
@@ -384,7 +386,6 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
                 break;
             case MemberChanged { Kind: MemberEventKind.Joined, Member: var member }:
                 setup.Statistics.ForeignSeeds.Forget(member.Address.ToString());
-                ForgetRefusalBy(member);
                 break;
             case QueryReceived { Query: var query } when queryAnswers.GetValueOrDefault(query.Name) is { } answer:
                 Self.Tell(new AnswerDue(query, answer));
@@ -400,7 +401,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
                 break;
             case JoinFinished finished when joins.Remove(finished.Join, out var attempt):
                 RecordOtherClusters(finished.Failures);
-                RecordRefusal(finished.Failures);
+                RecordRefusal(attempt, finished.Failures);
                 RecordForeignSeeds(finished.Failures);
                 attempt.OnFinished(finished with { Failures = [.. finished.Failures.Select(Explain)] });
                 break;
@@ -440,27 +441,19 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void RecordRefusal(IEnumerable<JoinFailure> failures)
+    private void RecordRefusal(JoinAttempt attempt, IEnumerable<JoinFailure> failures)
     {
         // All seeds may refuse, in any order. Choosing the same one each time keeps the log quiet.
         var latest = failures
             .Where(failure => PeerAdmission.IsRefusal(failure.Reason))
             .Select(failure => failure with { Reason = PrintableText.Sanitize(failure.Reason) })
             .MinBy(failure => failure.Reason, StringComparer.Ordinal);
-        if (latest != refusal)
+        var mayHaveSkippedRefuser = latest is null && attempt.SkipsKnownNodes;
+        if (latest != refusal && !mayHaveSkippedRefuser)
         {
             refusal = latest;
             haveSeedsChanged = true;
             log.Refused(latest?.Reason);
-        }
-    }
-
-    // This node does not try a seed again once gossip knows that seed, so no later attempt would end the refusal.
-    private void ForgetRefusalBy(Member member)
-    {
-        if (member.Address.Equals(refusal?.Address))
-        {
-            RecordRefusal([]);
         }
     }
 

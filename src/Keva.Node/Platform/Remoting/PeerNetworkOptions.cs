@@ -17,6 +17,9 @@ internal sealed record PeerNetworkOptions(TransportSettings Settings, PeerAdmiss
 
     public PeerResolver Resolver { get; } = new(Dns.GetHostAddressesAsync);
 
+    /// <summary>The addresses on which the node listens, once it does.</summary>
+    public IReadOnlyList<IPEndPoint> Listening { get; set; } = [];
+
     /// <summary>The largest body of a frame from a peer that has not sent its handshake yet.</summary>
     public int MaxHandshakeBytes { get; init; } = 64 * 1024;
 

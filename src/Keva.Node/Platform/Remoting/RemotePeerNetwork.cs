@@ -135,6 +135,7 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
 
             receiving = inbound;
             listener = InboundListener.Start(host, port, options, inbound, inboundLinks, AdoptGossip, tls);
+            options.Listening = listener.LocalEndPoints;
         }
     }
 

@@ -19,6 +19,7 @@ public sealed class SocketGossipNetwork(GossipNetworkOptions? options = null) : 
     private readonly Lock gate = new();
     private readonly HashSet<Task> running = [];
     private DatagramSockets? datagrams;
+    private IReadOnlyList<IPEndPoint> own = [];
     private IPEndPoint? advertised;
     private volatile IInboundGossip? inbound;
     private bool isStopped;
@@ -37,6 +38,7 @@ public sealed class SocketGossipNetwork(GossipNetworkOptions? options = null) : 
     /// <exception cref="IOException">An address is already in use for datagrams.</exception>
     public void Bind(IReadOnlyList<IPEndPoint> listening)
     {
+        own = listening;
         advertised = AdvertisedAddress.Choose(listening);
         datagrams = DatagramSockets.Bind(listening);
         datagrams.Receive(OnDatagram);
@@ -54,14 +56,16 @@ public sealed class SocketGossipNetwork(GossipNetworkOptions? options = null) : 
 
     public IGossipStream Connect(IPEndPoint to, ReadOnlyMemory<byte> first, IGossipStreamEvents events)
     {
-        Socket socket;
+        Socket? socket = null;
         try
         {
             socket = new Socket(to.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            SourceAddress.Bind(socket, to, own);
         }
         catch (SocketException)
         {
-            // This machine has no IPv6, but the other node has only an IPv6 address.
+            // This machine has lost its address. Or it has no IPv6, but the other node has only an IPv6 address.
+            socket?.Dispose();
             Interlocked.Increment(ref dropped);
             events.OnEnded();
             return NoStream.Instance;

@@ -36,6 +36,7 @@ internal static class PeerDialer
             }
 
             PeerSockets.Configure(socket, options);
+            SourceAddress.Bind(socket, endPoint, options.Listening);
             await socket.ConnectAsync(endPoint, cancellation);
             return socket;
         }

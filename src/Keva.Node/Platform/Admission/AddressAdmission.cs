@@ -87,6 +87,10 @@ internal sealed class AddressAdmission : IDisposable
         }
     }
 
-    private void UpdateHosts() =>
-        hosts.SetHosts([.. listed, .. allowed.Hosts, .. invited, .. HostsOf(configuration.Members.Select(member => member.PeerAddress))]);
+    // A member may serve clients in another network, and its machine then calls from there.
+    private void UpdateHosts()
+    {
+        var members = configuration.Members.SelectMany(member => (string[])[member.PeerAddress, member.HttpAddress]);
+        hosts.SetHosts([.. listed, .. allowed.Hosts, .. invited, .. HostsOf(members)]);
+    }
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Keva.Node.Platform.Admission;
+using Keva.Raft.Membership;
 
 namespace Keva.Tests.Node.Platform.Admission;
 
@@ -137,6 +138,16 @@ public sealed class AddressAdmissionTests
 
         node.SetMembers(1);
         Assert.False(await node.AdmitsAsync("10.0.0.2"));
+    }
+
+    [Fact]
+    public async Task A_member_that_serves_clients_in_another_network_is_admitted_from_there()
+    {
+        var node = new TestAdmission();
+
+        node.Addresses.SetConfiguration(ClusterConfiguration.OfVoters([TestAdmission.MemberAt(2) with { HttpAddress = "10.1.0.2:3800" }]));
+
+        Assert.True(await node.AdmitsAsync("10.1.0.2"));
     }
 
     [Fact]

@@ -69,6 +69,54 @@ public sealed class AdmissionTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [FactOnHosts]
+    public async Task Listed_machines_form_a_cluster_although_their_routes_prefer_other_addresses()
+    {
+        TestHost[] listed = [network.Add(), network.Add()];
+        foreach (var host in listed)
+        {
+            var other = FormattableString.Invariant($"{HostNetwork.RemotePrefix}.{100 + host.Number}");
+            await ShellAsync(host, $"ip address add {other}/32 dev wire; ip route change {HostNetwork.RemotePrefix}.0/24 dev wire src {other}");
+            Start(host, "--join", string.Join(',', listed.Select(seed => seed.Address)), "--expect", "2", "--new-cluster");
+        }
+
+        await SucceedsAsync(listed[0], "kv", "set", "key", "value");
+
+        Assert.Equal("value", await SucceedsAsync(listed[1], "kv", "get", "key"));
+    }
+
+    [FactOnHosts]
+    public async Task A_cluster_forms_once_a_seed_that_has_refused_a_founder_admits_it()
+    {
+        TestHost[] hosts = [network.Add(), network.Add(), network.Add()];
+        string[] Line(params TestHost[] seeds) =>
+            ["--join", string.Join(',', seeds.Select(host => host.Address)), "--expect", "3", "--new-cluster"];
+        Start(hosts[1], Line(hosts[1], hosts[2]));
+        Start(hosts[2], Line(hosts));
+        await PrintsAsync(hosts[2], hosts[1].Address, "members");
+        Start(hosts[0], Line(hosts));
+        await PrintsAsync(hosts[0], hosts[1].Address, "members");
+        await PrintsAsync(hosts[0], $"does not admit {hosts[0].Address}", "kv", "get", "key");
+
+        await SucceedsAsync(hosts[1], "cluster", "join", $"{hosts[0].Address}:3700");
+
+        await SucceedsAsync(hosts[0], "kv", "set", "key", "value");
+    }
+
+    [FactOnHosts]
+    public async Task A_node_leaves_loopback_to_a_listed_node_that_starts_later()
+    {
+        var host = network.Add();
+        string[] line = ["--join", $"{host.Address}:3700,127.0.0.1:3700", "--expect", "2", "--new-cluster"];
+        var first = Start(host, [.. line, .. AddressesOf(host)]);
+        await Eventually.BecomesTrueAsync(() => first.Errors.Contains("Serving keys", StringComparison.Ordinal), "the first node listens");
+
+        Start(host, data: network.Client, [.. line, "--keva-address", "127.0.0.1:3700", "--user-address", "127.0.0.1:3800"]);
+
+        await Eventually.BecomesTrueAsync(
+            () => processes[1].Errors.Contains("Serving keys on 127.0.0.1:3800", StringComparison.Ordinal), "the second node listens");
+    }
+
+    [FactOnHosts]
     public async Task A_gossip_key_admits_nodes_and_tokens_admit_clients()
     {
         var (first, second) = (network.Add(), network.Add());
@@ -151,6 +199,9 @@ public sealed class AdmissionTests(ITestOutputHelper output) : IAsyncLifetime
 
     private static string[] AddressesOf(TestHost host) =>
         ["--node-identity", "first", "--keva-address", $"{host.Address}:3700", "--user-address", $"{host.Address}:3800"];
+
+    private static async Task ShellAsync(TestHost host, string script) =>
+        Assert.Equal("", (await KevaProcess.RunAsync(["-ec", script], program: "sh", host: host)).Errors);
 
     private static async Task<HttpStatusCode> GetAsync(TestHost from, TestHost node, string path, string? host = null)
     {

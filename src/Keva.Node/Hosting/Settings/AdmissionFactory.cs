@@ -30,7 +30,8 @@ internal static class AdmissionFactory
         bool IsOwnName(string host) => names.Contains(host) || (certificates is not null && IsCertified(certificates, host));
     }
 
-    private static IEnumerable<string> ListedHosts(NodeSettings settings) =>
+    /// <summary>The hosts in <c>--join</c> and in keva.toml.</summary>
+    public static IEnumerable<string> ListedHosts(NodeSettings settings) =>
         settings.JoinAddresses.Select(seed => seed.Host).Concat(settings.ListedHosts);
 
     private static bool IsCertified(CertificateStore certificates, string host) =>

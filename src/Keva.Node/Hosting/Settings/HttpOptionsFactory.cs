@@ -13,6 +13,8 @@ internal static class HttpOptionsFactory
     {
         Host = settings.Http.ListenEverywhere ? KevaHttpOptions.AnyHost : settings.HttpEndpoint.Host,
         Port = settings.HttpEndpoint.Port,
+        HasNeighbourOnLoopback = !settings.PeerEndpoint.IsLoopback
+            && AdmissionFactory.ListedHosts(settings).Any(host => (settings.PeerEndpoint with { Host = host }).IsLoopback),
         MaxKeyBytes = settings.Store.MaxKeyBytes,
         MaxValueBytes = settings.Store.MaxValueBytes,
         Settings = settings.Http,

@@ -39,7 +39,8 @@ internal static class EndPoints
         }
 
         // A node at 127.0.0.2 must leave 127.0.0.1 to its neighbour, which may start later.
-        if (options.Port == 0 || addresses.All(IPAddress.IsLoopback) || addresses.Contains(IPAddress.Loopback))
+        var leavesLoopback = options.HasNeighbourOnLoopback || addresses.All(IPAddress.IsLoopback);
+        if (options.Port == 0 || leavesLoopback || addresses.Contains(IPAddress.Loopback))
         {
             return null;
         }

@@ -19,6 +19,9 @@ public sealed record KevaHttpOptions
     /// </summary>
     public required int Port { get; init; }
 
+    /// <summary>Whether another node of this machine listens on loopback. That node may start later, and need the same port.</summary>
+    internal bool HasNeighbourOnLoopback { get; init; }
+
     /// <summary>The longest key in bytes, after percent-decoding.</summary>
     public int MaxKeyBytes { get; init; } = 4 * 1024;
 

@@ -27,7 +27,10 @@ internal sealed class CloseChanges(IBackupDisk disk, ClusterFiles cluster, Undon
     {
         var oldest = point.Moment.Revision;
         var newest = Math.Max(oldest, search.HighestPossible);
-        if (oldest == newest && !MarkedTime.HasMark(time))
+
+        // A time from a history that has lost its last digits is the time of a moment. It could mean any change in that moment.
+        var mayBeCutShort = search.Readings.Any(state => state.Moment.Time == MarkedTime.WithoutMark(time));
+        if (oldest == newest && !mayBeCutShort && !MarkedTime.HasMark(time))
         {
             return [oldest];
         }
@@ -36,7 +39,7 @@ internal sealed class CloseChanges(IBackupDisk disk, ClusterFiles cluster, Undon
         var changes = FindRevisions(starts, time, oldest, newest);
 
         // A history may have printed the time from the files of a node that is down now.
-        var from = changes.Where(revision => MarkedTime.Names(time, revision)).Append(oldest).Min();
+        var from = changes.Where(revision => mayBeCutShort || MarkedTime.Names(time, revision)).Append(oldest).Min();
         return [from, .. changes.Where(revision => revision > from)];
     }
 

@@ -81,7 +81,24 @@ public sealed class UndoTimeTests : IDisposable
 
         Assert.Equal([2, 3, 5], refusal.Alternatives.Select(offer => offer.Target.Revision));
         Assert.Equal(2, (await FindAsync(At(2))).Moment.Revision);
-        Assert.Equal(5, (await FindAsync(At(3.3))).Moment.Revision);
+        Assert.Equal(5, (await FindAsync(At(3.31))).Moment.Revision);
+    }
+
+    [Theory]
+    [InlineData(TimeSpan.TicksPerMicrosecond)]
+    [InlineData(TimeSpan.TicksPerMillisecond)]
+    public async Task A_printed_time_that_has_lost_digits_gives_no_later_value(long precision)
+    {
+        Save(times: 1);
+        Write(Set("price", "good"));
+        Write(TransactionStep.Delete(Bytes("price")));
+        Save(times: 3);
+        var good = (await ReadHistoryAsync()).Single(value => Encoding.UTF8.GetString(value.Value) == "good").Time;
+
+        var refusal = await Assert.ThrowsAsync<UnrestorableException>(
+            () => FindAsync(new RestoreTarget(Time: good.AddTicks(-(good.Ticks % precision)))));
+
+        Assert.Contains(3, refusal.Alternatives.Select(offer => offer.Target.Revision));
     }
 
     [Fact]

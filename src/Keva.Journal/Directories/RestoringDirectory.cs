@@ -16,8 +16,10 @@ public sealed class RestoringDirectory : IDisposable
     private const string MarkerText =
         "'keva restore' has not finished here. Run the same command again: it starts from the beginning.\n";
 
-    // The name prefixes of all files that a restore creates, including the lock files.
-    private static readonly string[] OwnPrefixes = ["checkpoint.", "space-", "journal.db", "node.json", "lock", MarkerName];
+    // The name prefixes of all files that a restore creates, or a node that waits for its first cluster. They include the lock files.
+    private static readonly string[] OwnPrefixes =
+        ["checkpoint.", "space-", "journal.db", "node.json", "bootstrap-secret", "lock", MarkerName];
+
     private static readonly string[] LockNames = ["lock", "lock.pid"];
 
     private readonly DirectoryLock held;
@@ -121,11 +123,12 @@ public sealed class RestoringDirectory : IDisposable
             return;
         }
 
-        var isUnfinished = File.Exists(MarkerPathIn(path));
+        // A node that has never been in a cluster has no data. It may have waited here for this very restore.
+        var hasNoData = File.Exists(MarkerPathIn(path)) || WorkingDirectory.PeekIdentity(path) is { IsFormed: false };
         var found = Directory.EnumerateFileSystemEntries(path)
             .Select(entry => Path.GetFileName(entry))
             .Where(name => name != WorkingDirectory.BackupFolder)
-            .FirstOrDefault(name => !(isUnfinished ? IsOwn(name) : PrecedesMarker(name)));
+            .FirstOrDefault(name => !(hasNoData ? IsOwn(name) : PrecedesMarker(name)));
         if (found is not null)
         {
             throw new WorkingDirectoryException(

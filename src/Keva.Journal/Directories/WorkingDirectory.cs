@@ -23,7 +23,7 @@ public sealed class WorkingDirectory : IDisposable
         "node.json*", "lock", "lock.pid", "committed", "recovery-scratch",
     ];
 
-    /// <summary>The folder for the node's own backups. It is no part of the node's data, and may be all that is left of that data.</summary>
+    /// <summary>The folder for the node's own backups. It is no part of the node's data, and may be all that is left.</summary>
     internal const string BackupFolder = "backups";
 
     private readonly DirectoryLock held;
@@ -303,7 +303,7 @@ public sealed class WorkingDirectory : IDisposable
         {
             throw new WorkingDirectoryException(
                 $"{DirectoryPath} belongs to the node '{Identity.Name}' and was given to the node '{name}'. "
-                + $"Give each node its own directory, or start it as '{Identity.Name}'.");
+                + $"Give each node its own directory, or start it with --node-identity {Identity.Name}.");
         }
 
         if (cluster is { } expected && Identity.IsFormed && Identity.Cluster != expected)

@@ -63,13 +63,14 @@ internal sealed class FoundingGuard
         }
     }
 
-    private static string Describe(ClaimReceived claim)
+    private string Describe(ClaimReceived claim)
     {
         var remote = claim.Remote;
         var admission = claim.IsAdmitted ? "" : $", or admit {claim.Address} with --allow";
         return $"'{remote.Name}' at {claim.Address} expects a member of the cluster '{remote.ClusterName}' ({remote.Cluster}) at this "
             + "node's address, so this node founds no cluster. If this node still has its working directory elsewhere, start it with that "
-            + $"directory. To join without data, start it with --join {remote.PeerAddress}{admission}. {NewClusterAdvice}";
+            + $"directory. To join without data, start it with --join {remote.PeerAddress} --node-identity {options.Identity}{admission}. "
+            + NewClusterAdvice;
     }
 
     private string? DescribeBackups() => backups is null

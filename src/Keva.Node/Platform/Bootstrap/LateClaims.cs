@@ -28,7 +28,7 @@ internal sealed class LateClaims(MembershipActorSetup setup, IActorRef self)
         }
         else if (identity.ImplicitFounding is { ClaimedBy: { } address })
         {
-            throw new NodeClaimedException(address);
+            throw new NodeClaimedException(address, setup.Options.Identity);
         }
     }
 

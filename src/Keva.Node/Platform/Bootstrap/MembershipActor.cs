@@ -77,7 +77,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         Receive<ListeningEnded>(_ => bootstrap.OnListeningEnded());
         Receive<BackupsSurveyed>(bootstrap.OnBackups);
         Receive<ClaimReceived>(OnClaim);
-        Receive<ClaimSaved>(message => throw new NodeClaimedException(message.Address));
+        Receive<ClaimSaved>(message => throw new NodeClaimedException(message.Address, setup.Options.Identity));
         Receive<IdentitySaved>(OnIdentitySaved);
         Receive<ElectionTimeoutSaved>(start.OnSaved);
         Receive<FormerLeaseExpired>(_ => start.OnFormerLeaseExpired());

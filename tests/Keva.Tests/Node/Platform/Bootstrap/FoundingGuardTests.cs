@@ -51,7 +51,8 @@ public sealed class FoundingGuardTests
 
         Assert.False(guard.MayFound);
         Assert.All(
-            ["10.0.0.2", "--join db2:3700", "--new-cluster"], text => Assert.Contains(text, guard.Obstacle, StringComparison.Ordinal));
+            ["10.0.0.2", "--join db2:3700 --node-identity ", "--new-cluster"],
+            text => Assert.Contains(text, guard.Obstacle, StringComparison.Ordinal));
         Assert.Equal(!isAdmitted, guard.Obstacle!.Contains("--allow", StringComparison.Ordinal));
     }
 

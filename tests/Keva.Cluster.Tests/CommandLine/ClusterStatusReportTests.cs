@@ -23,6 +23,14 @@ public sealed class ClusterStatusReportTests
     }
 
     [Fact]
+    public void A_node_that_is_in_no_cluster_says_only_why_it_waits()
+    {
+        var waiting = ModelOf(leader: null, "host1") with { Members = [], CommandVersion = 1, NotReadyReason = "host2 refuses it" };
+
+        Assert.Equal(["host1 waits: host2 refuses it"], ReportOf(waiting, []).Advice);
+    }
+
+    [Fact]
     public void A_stop_is_safe_only_if_every_space_survives_it()
     {
         var answers = Answers("host1", "host2", "host3").ToArray();

@@ -226,6 +226,12 @@ internal sealed class ClusterStatusReport
     {
         get
         {
+            if (basis is { Members.Count: 0, NotReadyReason: { } obstacle })
+            {
+                yield return $"{basis.Node} waits: {obstacle}";
+                yield break;
+            }
+
             if (State.HasDiverged)
             {
                 yield return $"{string.Join(", ", State.Groups.Skip(1).SelectMany(group => group.Members))}: "
@@ -289,7 +295,8 @@ internal sealed class ClusterStatusReport
 
     // The leader refuses a node that cannot read the log. Such a node looks like one behind a broken network.
     private bool IsCutOffWithOtherRelease(MemberStatusLine member) =>
-        Health.Members.Any(one => one.Name == member.Name && one is { Standing: MemberStanding.Silent, Answered: true })
+        member.Version is not null
+        && Health.Members.Any(one => one.Name == member.Name && one is { Standing: MemberStanding.Silent, Answered: true })
         && Members.Any(leader => leader.Name == Leader && leader.Version != member.Version);
 
     private MemberStatusLine LineOf(ClusterMemberModel member, MemberAnswer? answer)

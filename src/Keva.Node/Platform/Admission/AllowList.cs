@@ -12,6 +12,8 @@ internal sealed record AllowList(ImmutableArray<IPNetwork> Networks, ImmutableAr
 
     public static readonly AllowList Default = new([], [], IsChosen: false);
 
+    private static readonly string[] Keywords = [None, "all", "any", "true", "false", "yes", "no", "on", "off"];
+
     public static AllowList Read(IReadOnlyList<string> items, out string? problem)
     {
         problem = null;
@@ -28,19 +30,26 @@ internal sealed record AllowList(ImmutableArray<IPNetwork> Networks, ImmutableAr
             {
                 networks.Add(network);
             }
-            else if (!item.Equals(None, StringComparison.OrdinalIgnoreCase) && HostAndPort.ProblemWithHost(item) is null)
+            else if (IsHost(item))
             {
                 hosts.Add(item);
             }
             else
             {
-                problem = "must be none, or networks and hosts with commas between them, such as 10.0.0.0/24,10.0.1.7,app1";
+                problem = "must be none, or networks and hosts with commas between them, such as 10.0.0.0/24,10.0.1.7,app1. "
+                    + "To admit every machine, write 0.0.0.0/0,::/0";
                 return Default;
             }
         }
 
         return new AllowList(networks.ToImmutable(), hosts.ToImmutable(), IsChosen: true);
     }
+
+    // "all" and "10.0.0.1-9" have the form of a host's name. But the operator means many machines, and would lock them out.
+    private static bool IsHost(string text) =>
+        HostAndPort.ProblemWithHost(text) is null
+        && !Keywords.Contains(text, StringComparer.OrdinalIgnoreCase)
+        && (text.Any(char.IsLetter) || IPAddress.TryParse(text, out _));
 
     // .NET reads "10.1/16" as 10.0.0.1/16, and "010.0.0.0/8" as 8.0.0.0/8. Neither is the network that the operator means.
     private static bool TryParseNetwork(string text, out IPNetwork network) =>

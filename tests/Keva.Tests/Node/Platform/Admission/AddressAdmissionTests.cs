@@ -43,6 +43,11 @@ public sealed class AddressAdmissionTests
     [InlineData("*")]
     [InlineData("")]
     [InlineData("None")]
+    [InlineData("all")]
+    [InlineData("Any")]
+    [InlineData("true")]
+    [InlineData("10.0.0.1-9")]
+    [InlineData("10.0.0.1-10.0.0.9")]
     [InlineData("none", "10.0.0.1")]
     public void An_allow_list_that_could_be_misread_is_refused(params string[] items)
     {

@@ -107,6 +107,10 @@ public sealed partial class ReplaceTests(ITestOutputHelper output) : IDisposable
             Assert.Matches($"nothing was restored.*'{mistake[1]}'", refused.Errors);
         }
 
+        var tooEarly = await node.OperateAsync(["restore", backups.Path, "--until", "1h", "--prefix", "Ship", "--replace", "--yes"]);
+        Assert.Matches("run: .*--replace.*--until", tooEarly.Errors);
+        Assert.DoesNotContain("--yes", tooEarly.Errors, StringComparison.Ordinal);
+
         Assert.Empty(await SpansAsync(Directory.CreateDirectory(directory.Sub("empty")).FullName));
 
         moment = await PutAsync(node, "a/renewed", "old", "?ttl=1s");

@@ -17,6 +17,9 @@ internal sealed class BackupInput(string? path, RestoreTarget? until = null, str
     /// <summary>The user's command without its moment; null if another command restores the backup.</summary>
     public string? Command { get; init; }
 
+    /// <summary>Like <see cref="Command"/>, but without <c>--yes</c>: the user has not agreed to another state.</summary>
+    public string? Suggestion { get; init; }
+
     /// <summary>The arguments that give a later command the same state.</summary>
     public string Arguments => path is null ? choice.TrimStart() : ShellWords.Quote(path) + choice;
 

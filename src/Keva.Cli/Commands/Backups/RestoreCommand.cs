@@ -81,6 +81,7 @@ internal static class RestoreCommand
         {
             // A file for the present keys can be used only once.
             Command = CommandText.Of(parsed, options.Moment.Until, options.Moment.Cluster, options.Save),
+            Suggestion = CommandText.Of(parsed, options.Moment.Until, options.Moment.Cluster, options.Save, options.Yes),
         };
         var force = parsed.GetValue(options.Yes);
         if (parsed.GetValue(options.Directory) is { } directory)

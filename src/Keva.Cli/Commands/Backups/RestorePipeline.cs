@@ -72,7 +72,7 @@ internal sealed class RestorePipeline(BackupInput input, NodeConnection? connect
         catch (Exception exception) when (Explain(exception, destination, stop.Token) is { } failure)
         {
             Terminal.Error(failure.Problem);
-            MomentOptions.PrintAlternatives(exception, input.Command);
+            MomentOptions.PrintAlternatives(exception, input.Suggestion);
             if (destination.Unfinished is { } state)
             {
                 Terminal.Error(Terminal.OneLine($"{state}. To finish, run: {destination.Finishing(input)}"));

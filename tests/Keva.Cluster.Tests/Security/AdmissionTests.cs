@@ -75,7 +75,8 @@ public sealed class AdmissionTests(ITestOutputHelper output) : IAsyncLifetime
         foreach (var host in listed)
         {
             var other = FormattableString.Invariant($"{HostNetwork.RemotePrefix}.{100 + host.Number}");
-            await ShellAsync(host, $"ip address add {other}/32 dev wire; ip route change {HostNetwork.RemotePrefix}.0/24 dev wire src {other}");
+            await ShellAsync(host, $"ip address add {other}/32 dev wire");
+            await ShellAsync(host, $"ip route change {HostNetwork.RemotePrefix}.0/24 dev wire src {other}");
             Start(host, "--join", string.Join(',', listed.Select(seed => seed.Address)), "--expect", "2", "--new-cluster");
         }
 

@@ -9,7 +9,7 @@ namespace Keva.Cli.Commands.Keys;
 internal static class KvRevertCommand
 {
     private const string Description = """
-        Returns a key to its last value that differs from the present one, even if the key was deleted in between. A deleted key comes
+        Returns a key to its last value that differs from the present one. Deletions in between are skipped, and a deleted key comes
         back. This is an ordinary write, which makes a new version. If the key was created with its present value, and has no other
         value, the revert deletes the key; in a terminal, it asks first. Exits with 4 if the version is not kept, and with 5 if somebody
         else has changed the key meanwhile.

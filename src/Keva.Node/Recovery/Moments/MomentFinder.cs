@@ -269,7 +269,9 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
     /// <summary>Returns null unless a history can have printed the time from these files.</summary>
     private RestorePoint? FindMarked(DateTimeOffset time, RestoreTarget target)
     {
-        if (chains.Select(chain => chain.FindMarked(time)).FirstOrDefault(one => one is not null) is not { } found)
+        var searches = chains.Select(chain => chain.FindMarked(time, trustsClock: true))
+            .Concat(chains.Select(chain => chain.FindMarked(time, trustsClock: false)));
+        if (!MarkedTime.HasMark(time) || searches.FirstOrDefault(one => one is not null) is not { } found)
         {
             return null;
         }

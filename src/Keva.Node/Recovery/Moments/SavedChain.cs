@@ -66,20 +66,19 @@ internal sealed class SavedChain(IBackupDisk disk, ClusterFiles cluster, StoredB
     ];
 
     /// <summary>Returns the revisions that a <see cref="MarkedTime"/> names in this chain, and the backup that they follow.</summary>
-    public (StoredBackup Start, long[] Revisions)? FindMarked(DateTimeOffset time)
+    /// <param name="trustsClock">Reads only the files around the time. If the node's clock has jumped, the time may be in any file.</param>
+    public (StoredBackup Start, long[] Revisions)? FindMarked(DateTimeOffset time, bool trustsClock)
     {
-        if (!MarkedTime.HasMark(time))
-        {
-            return null;
-        }
-
         // A moment that was recorded while a backup was being opened may belong to the changes on either side of that backup.
         var saved = MarkedTime.WithoutMark(time);
         var last = Math.Max(0, Array.FindLastIndex(backups, backup => backup.Moment.Time <= saved));
-        foreach (var start in new[] { last, last - 1, last + 1 }.Select(backups.ElementAtOrDefault).OfType<StoredBackup>())
+        var positions = trustsClock ? [last, last - 1, last + 1] : Enumerable.Range(0, backups.Length);
+        foreach (var position in positions.Where(at => at >= 0 && at < backups.Length))
         {
+            var start = backups[position];
+            var following = backups.ElementAtOrDefault(position + 1)?.Moment.Revision;
             var before = start.Moment.Revision - 1;
-            foreach (var state in Read(start).TakeWhile(state => state.Point.Frames == 0 || state.Moment.Time <= saved))
+            foreach (var state in Read(start))
             {
                 if (state.Moment.Time == saved && MarkedTime.RevisionsOf(time, before, state.Moment.Revision).ToArray() is [_, ..] named)
                 {
@@ -87,6 +86,10 @@ internal sealed class SavedChain(IBackupDisk disk, ClusterFiles cluster, StoredB
                 }
 
                 before = state.Moment.Revision;
+                if (trustsClock ? state.Point.Frames > 0 && state.Moment.Time > saved : before > following)
+                {
+                    break;
+                }
             }
         }
 

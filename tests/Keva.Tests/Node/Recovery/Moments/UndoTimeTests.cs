@@ -67,6 +67,29 @@ public sealed class UndoTimeTests : IDisposable
     }
 
     [Theory]
+    [InlineData(-100)]
+    [InlineData(-3)]
+    [InlineData(100)]
+    public async Task Each_time_of_a_history_gives_its_value_although_the_clock_has_jumped(int seconds)
+    {
+        for (var step = 1; step <= 30; step++)
+        {
+            first.Now += TimeSpan.FromSeconds(step switch { 17 => seconds, 22 => -seconds, _ => 0 });
+            first.Run(Set("price", step.ToString(CultureInfo.InvariantCulture)));
+            first.Save();
+            if (step % 5 == 0)
+            {
+                first.BackUp();
+            }
+        }
+
+        foreach (var value in (await ReadHistoryAsync()).Where(value => !value.IsFromBackup))
+        {
+            Assert.Equal(value.Moment.Revision, (await FindAsync(new RestoreTarget(Time: value.Time))).Moment.Revision);
+        }
+    }
+
+    [Theory]
     [InlineData(2.4)]
     [InlineData(3.1)]
     public async Task Another_time_close_to_a_change_is_refused_with_the_revisions_to_choose_from(double seconds)

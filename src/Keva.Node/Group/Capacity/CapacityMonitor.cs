@@ -93,6 +93,7 @@ internal sealed class CapacityMonitor(NodeId self, NodeMemory.Account memory)
     {
         initialCommit ??= committed > LogIndex.Zero ? committed : null;
         hasCaughtUp = initialCommit is { } target && applied >= target;
+        memory.IsCatchingUp = !hasCaughtUp;
     }
 
     public void OnReport(NodeId from, RaftMessage message, NodeId leader, TimeSpan now)

@@ -25,6 +25,9 @@ internal static class EvictionFloor
     // descend in steps of this share of the limit, and the groups evict at most one step too much.
     private const double MaxStep = 0.03;
 
+    // A replica that catches up may still have keys that its leader has evicted. The node's other groups wait for it, up to this use.
+    private const double MaxUseWhileCatchingUp = 0.95;
+
     // A group evicts at least one whole key, however small its share is. So it waits while another group has this many times its bytes.
     private const int MinorShareFactor = 8;
 
@@ -39,6 +42,11 @@ internal static class EvictionFloor
         }
 
         if (others.Append(own).Any(replica => replica is { UsedBytes: > 0, Evictable: null }))
+        {
+            return NoEviction;
+        }
+
+        if (others.Any(replica => replica.IsCatchingUp) && node.BytesAbove(MaxUseWhileCatchingUp) <= 0)
         {
             return NoEviction;
         }
@@ -95,4 +103,5 @@ internal static class EvictionFloor
 }
 
 /// <param name="Evictable">Null until the replica has counted its keys.</param>
-internal readonly record struct ReplicaUsage(long UsedBytes, EvictableBytes? Evictable);
+/// <param name="IsCatchingUp">Whether the replica still lacks entries that were committed before it started.</param>
+internal readonly record struct ReplicaUsage(long UsedBytes, EvictableBytes? Evictable, bool IsCatchingUp = false);

@@ -81,6 +81,7 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
         private long keptMomentBytes;
         private volatile bool isCheckpointFailing;
         private volatile bool cannotEvict;
+        private volatile bool isCatchingUp;
         private volatile EvictableBytes? evictable;
 
         public NodeMemory Node => node;
@@ -139,7 +140,14 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
             set => cannotEvict = value;
         }
 
-        private ReplicaUsage Usage => new(UsedBytes, Evictable);
+        /// <inheritdoc cref="ReplicaUsage.IsCatchingUp"/>
+        public bool IsCatchingUp
+        {
+            get => isCatchingUp;
+            set => isCatchingUp = value;
+        }
+
+        private ReplicaUsage Usage => new(UsedBytes, Evictable, IsCatchingUp);
 
         /// <summary>An account for a group that runs by itself, without limits.</summary>
         public static Account Standalone() => new NodeMemory(MemoryBudgets.Unlimited).Open(GroupId.Zero);

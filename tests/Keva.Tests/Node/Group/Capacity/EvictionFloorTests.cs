@@ -24,6 +24,16 @@ public sealed class EvictionFloorTests
     public void An_eviction_floor_lies_only_slightly_below_the_current_size() =>
         Assert.Equal([485_000, 485_000], Floors(Replica(500_000, TenMinutes), Replica(500_000, TenMinutes)));
 
+    [Theory]
+    [InlineData(420_000, false)]
+    [InlineData(460_000, true)]
+    public void A_group_waits_for_a_replica_that_catches_up_until_the_node_is_nearly_full(long bytes, bool evicts)
+    {
+        var floors = Floors(Replica(500_000, TenMinutes), Replica(bytes, TenMinutes) with { IsCatchingUp = true });
+
+        Assert.Equal(evicts, floors[0] < 500_000);
+    }
+
     [Fact]
     public void Far_above_the_limit_the_eviction_floor_drops_by_half_of_the_excess() =>
         Assert.Equal([535_000, 535_000], Floors(Replica(600_000, TenMinutes), Replica(600_000, TenMinutes)));

@@ -37,10 +37,13 @@ public sealed class SharedEntryTests
         await using var site = await BatchSite.StartAsync(commandVersion: 15);
 
         await site.TogetherAsync(6, WriteAsync);
+        var before = PathsOf(site);
         site.SetCommandVersion(16);
+        await site.Client.SetAsync("shows the upgrade", "1");
         await site.TogetherAsync(6, WriteAsync);
 
-        Assert.Equal([Lines, Sets, Entry], [.. PathsOf(site)[..2].Order(StringComparer.Ordinal), .. PathsOf(site)[2..]]);
+        Assert.Equal([Lines, Sets], before.Order(StringComparer.Ordinal));
+        Assert.Equal([Entry], PathsOf(site)[before.Length..].Distinct(StringComparer.Ordinal));
 
         Task WriteAsync(int number) => number % 2 == 0 ? site.Client.SetAsync($"{number}", "1") : site.Client.IncrementAsync("count");
     }

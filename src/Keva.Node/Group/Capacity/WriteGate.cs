@@ -64,7 +64,8 @@ internal interface IGatedLog
 /// </summary>
 /// <remarks>
 /// Far from all limits, a write passes at once, on an estimate of its growth. Near a limit, the store measures the write first. If a
-/// checkpoint or an eviction is about to free capacity, the write waits a moment instead of being refused. Writes keep their order.
+/// checkpoint or an eviction is about to free capacity, the write waits a moment instead of being refused. Writes keep their order,
+/// except those that seem not to fit: they step aside until the store knows the deletions before them.
 /// </remarks>
 internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaGate quotas)
 {
@@ -78,6 +79,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
     private const int EvictionHeadroom = 20;
 
     private readonly Queue<PendingSubmission> waiting = new();
+    private readonly Queue<PendingSubmission> aside = new();
     private readonly Queue<(LogIndex Last, long Bytes)> reservations = new();
     private readonly Allowance allowance = new();
     private PendingSubmission[]? beingMeasured;
@@ -87,7 +89,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
     /// <summary>Slow disks and links call for a long election timeout. A new leader then also needs longer for its first entries.</summary>
     public TimeSpan ElectionTimeout { get; init; }
 
-    public bool IsEmpty => waiting.Count == 0;
+    public bool IsEmpty => waiting.Count == 0 && aside.Count == 0;
 
     /// <summary>How many bytes eviction must free for the first waiting write.</summary>
     public long Shortfall { get; private set; }
@@ -96,7 +98,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
 
     public void Submit(Submission submission, TimeSpan now)
     {
-        if (!IsEmpty || !TryPassAtOnce(submission))
+        if (waiting.Count > 0 || MustStayBehindOthers(submission) || !TryPassAtOnce(submission))
         {
             waiting.Enqueue(new PendingSubmission(submission, now, log.CommitIndex));
         }
@@ -106,8 +108,22 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
     public void Advance(TimeSpan now)
     {
         Shortfall = 0;
-        while (waiting.TryPeek(out var first) && TrySettle(first, now - first.Arrived))
+        while (aside.TryPeek(out var first) && TrySettle(first, now - first.Arrived))
         {
+            aside.Dequeue();
+        }
+
+        while (waiting.TryPeek(out var first))
+        {
+            if (MustStayBehindOthers(first.Submission))
+            {
+                aside.Enqueue(first);
+            }
+            else if (!TrySettle(first, now - first.Arrived))
+            {
+                return;
+            }
+
             waiting.Dequeue();
         }
     }
@@ -162,7 +178,11 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
         }
     }
 
-    /// <summary>Returns whether all proposals were passed or refused.</summary>
+    /// <inheritdoc cref="Submission.Barrier"/>
+    private bool MustStayBehindOthers(Submission submission) =>
+        submission.Barrier is not null && aside.Any(other => other.Submission.From == submission.From);
+
+    /// <summary>Returns whether all proposals were passed, refused or set aside.</summary>
     private bool TrySettle(PendingSubmission first, TimeSpan waited)
     {
         if (TryPassAtOnce(first.Submission))
@@ -242,7 +262,8 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
             // A follower may have answered a deletion that the leader's slower disk lacks. Its room must count for the client's next write.
             if (verdict == Verdict.StoreFull && first.IsMeasuredEarly)
             {
-                verdict = mayWait ? Verdict.Wait : Verdict.Busy;
+                var wait = first.IsAside ? Verdict.Wait : Verdict.StepAside;
+                verdict = mayWait ? wait : Verdict.Busy;
             }
 
             if (verdict == Verdict.Wait)
@@ -263,7 +284,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
 
         foreach (var sameVerdict in verdicts.GroupBy(one => (one.Verdict, one.Quota), one => one.Proposal))
         {
-            ApplyVerdict(sameVerdict.Key.Verdict, sameVerdict.Key.Quota, submission with { Proposals = [.. sameVerdict] });
+            ApplyVerdict(first, sameVerdict.Key.Verdict, sameVerdict.Key.Quota, submission with { Proposals = [.. sameVerdict] });
         }
 
         if (verdicts.Count > 0)
@@ -275,8 +296,14 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
         return first.Submission.Proposals.Count == 0;
     }
 
-    private void ApplyVerdict(Verdict verdict, QuotaRefusal? quota, Submission part)
+    private void ApplyVerdict(PendingSubmission whole, Verdict verdict, QuotaRefusal? quota, Submission part)
     {
+        if (verdict == Verdict.StepAside)
+        {
+            aside.Enqueue(whole.SetAside(part));
+            return;
+        }
+
         if (verdict == Verdict.Pass)
         {
             log.Pass(part);
@@ -303,7 +330,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
     {
         if (beingMeasured is null)
         {
-            beingMeasured = [.. waiting.Where(one => CurrentGrowthsOf(one) is null)];
+            beingMeasured = [.. aside.Concat(waiting).Where(one => CurrentGrowthsOf(one) is null)];
             log.Measure(
                 new MeasureWrites([.. beingMeasured.SelectMany(one => one.Submission.Proposals).Select(proposal => proposal.Payload)]));
         }
@@ -406,6 +433,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
     {
         Pass,
         Wait,
+        StepAside,
         Busy,
         DiskFull,
         StoreFull,
@@ -426,5 +454,9 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
 
         /// <summary>Whether the measurement lacks entries that were committed before the proposals arrived.</summary>
         public bool IsMeasuredEarly => MeasuredAt < committedAtArrival;
+
+        public bool IsAside { get; private init; }
+
+        public PendingSubmission SetAside(Submission part) => new(part, arrived, committedAtArrival) { IsAside = true };
     }
 }

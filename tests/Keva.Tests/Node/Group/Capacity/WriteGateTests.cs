@@ -24,6 +24,8 @@ public sealed class WriteGateTests : IGatedLog
     private bool mayEvict;
     private LogIndex? foundNothingAt;
     private bool isExpiring;
+    private long committedAhead;
+    private int barriers;
     private TimeSpan now;
     private ulong lastNumber;
 
@@ -44,7 +46,7 @@ public sealed class WriteGateTests : IGatedLog
 
     bool IGatedLog.IsExpiring => isExpiring;
 
-    LogIndex IGatedLog.CommitIndex => new(store.State.AppliedIndex);
+    LogIndex IGatedLog.CommitIndex => new(store.State.AppliedIndex + committedAhead);
 
     LogIndex IGatedLog.AppliedIndex => new(store.State.AppliedIndex);
 
@@ -198,10 +200,45 @@ public sealed class WriteGateTests : IGatedLog
         Assert.Equal(ProposalRefusal.DiskFull, Try(Delete("a")));
     }
 
+    [Fact]
+    public void While_the_leader_lags_a_write_that_seems_not_to_fit_holds_up_no_other_write()
+    {
+        Preload(Limit - 2000);
+        committedAhead = 1;
+
+        Submit(Set("too large", 5000));
+        Submit(Set("fits", 1));
+        Decide();
+        Assert.Equal([(2UL, null)], outcomes);
+
+        Settle();
+        Assert.Equal([(2UL, null), (1UL, ProposalRefusal.StoreFull)], outcomes);
+    }
+
+    [Fact]
+    public void A_barrier_does_not_overtake_a_write_of_its_follower_that_has_stepped_aside()
+    {
+        Preload(Limit - 2000);
+        committedAhead = 1;
+        var follower = new NodeId(2);
+        var write = new Proposal(new ProposalId(1, 1), Command(Set("too large", 5000)));
+        gate.Submit(new Submission(follower, new Term(1), [write]), now);
+        Decide();
+
+        gate.Submit(new Submission(follower, new Term(1), []) { Barrier = new ForwardBarrier(new Term(1), write.Id) }, now);
+        Decide();
+        Assert.Equal(0, barriers);
+
+        now += WriteGate.MaxWait;
+        Decide();
+        Assert.Equal(1, barriers);
+    }
+
     bool IGatedLog.LeadsIn(Term term) => true;
 
     void IGatedLog.Pass(Submission submission)
     {
+        barriers += submission.Barrier is null ? 0 : 1;
         unapplied.AddRange(submission.Proposals);
         outcomes.AddRange(submission.Proposals.Select(proposal => (proposal.Id.Sequence, default(ProposalRefusal?))));
     }

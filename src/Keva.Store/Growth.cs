@@ -78,7 +78,8 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
     public static bool SetsKeys(ReadOnlyMemory<byte> payload) =>
         CommandCodec.TryReadCommand(payload, out var command) && command switch
         {
-            Transaction transaction when WriteBatch.In(transaction) is { } batch => batch.WantedCalls.Any(HasSettingStep),
+            // A skipped call sets nothing, but its value takes as much room in the log.
+            Transaction transaction when WriteBatch.In(transaction) is { } batch => batch.Calls.Any(HasSettingStep),
             Transaction transaction => HasSettingStep(transaction),
             RangeTransaction ranges => ranges.AllSteps.Any(step => step is RangeStep.Put),
             _ => command is SetCommand,

@@ -24,6 +24,9 @@ internal sealed class BatchedReads
     /// </summary>
     private const int MaxAnswerBytes = 2 * 1024 * 1024;
 
+    /// <summary>A request that takes this long may be waiting for a space that has stopped. Other keys must not wait for it.</summary>
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromMilliseconds(500);
+
     private readonly Requester requester;
     private readonly KeyRequests keys;
     private readonly KeyGroup? group;
@@ -116,7 +119,7 @@ internal sealed class BatchedReads
         var maySpanSpaces = group is null || group.IsMain;
         if (maySpanSpaces && reads.Exists(read => !read.Folder.SequenceEqual(reads[0].Folder)))
         {
-            await whole.WaitAsync(CallBatcher<WaitingRead>.StallTimeout, requester.Clock)
+            await whole.WaitAsync(StallTimeout, requester.Clock)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var stalled = reads.Where(read => !read.Result.IsCompleted && !read.IsAlone);
             foreach (var folder in stalled.GroupBy(read => $"{read.Folder}", StringComparer.Ordinal))

@@ -1,3 +1,5 @@
+using System.Net;
+using Keva.Api;
 using Keva.Client.Requests.Writes;
 
 namespace Keva.Client.Requests;
@@ -28,6 +30,7 @@ internal sealed class Call
     private ReadOnlyMemory<byte>? firstBody;
     private NodeFailure? heldUpBy;
     private bool hasWaited;
+    private bool wasCrowded;
     private bool skipsAllWrites;
 
     /// <summary>A failure after which the write may have happened, or may still happen. Only a success ends that doubt.</summary>
@@ -58,7 +61,6 @@ internal sealed class Call
     /// <summary>The failure of the latest attempt; null before the first one.</summary>
     public NodeFailure? LastFailure { get; private set; }
 
-    /// <summary>Whether the cluster may have refused the latest attempt for lack of room for idempotency records.</summary>
     public bool WasBusy => LastFailure?.Error.Code == "busy";
 
     public TimeSpan TotalTime => timeout + Request.Wait;
@@ -71,9 +73,11 @@ internal sealed class Call
 
     /// <summary>The call has waited behind other calls.</summary>
     /// <param name="refusal">The refusal that may have held them up.</param>
-    public void OnWaited(NodeFailure? refusal)
+    /// <param name="isCrowded"><inheritdoc cref="Admission.WasCrowded"/></param>
+    public void OnWaited(NodeFailure? refusal, bool isCrowded = false)
     {
         hasWaited = true;
+        wasCrowded |= isCrowded;
         if (refusal is not null)
         {
             heldUpBy = refusal;
@@ -144,7 +148,8 @@ internal sealed class Call
         }
 
         firstBody ??= next.Body;
-        var answered = next.NeedsIdempotencyKey ? numbering.TakeAnswered(WasBusy) : null;
+        var mayLackRoomForRecords = WasBusy && !LastFailure!.IsOverload;
+        var answered = next.NeedsIdempotencyKey ? numbering.TakeAnswered(mayLackRoomForRecords) : null;
         if (answered is not null)
         {
             next = next with { Answered = answered };
@@ -160,6 +165,19 @@ internal sealed class Call
         {
             numbering.MarkAnswered(number.Key);
         }
+    }
+
+    /// <summary>The caller has cancelled an attempt. Returns the idempotency keys whose records the cluster may soon drop.</summary>
+    public List<string> OnCancelled()
+    {
+        // The attempt's report may not have arrived.
+        List<string> keys = [.. Request.Answered?.Split(',') ?? []];
+        if (doubt is null && Request is { NeedsIdempotencyKey: true, Idempotency: { } number })
+        {
+            keys.Add(number.Key);
+        }
+
+        return keys;
     }
 
     public Verdict OnFailure(NodeFailure failure)
@@ -199,6 +217,12 @@ internal sealed class Call
             return Verdict.FailOver;
         }
 
+        if (failure.IsOverload)
+        {
+            reason = failure;
+            return Verdict.BackOff;
+        }
+
         if (Request.WithoutWrites is not null && !skipsAllWrites && EntrySender.MayConcernOnlySomeCalls(error))
         {
             return OnRefusalOfEntry(failure);
@@ -228,7 +252,7 @@ internal sealed class Call
                 known = heldUpBy;
             }
 
-            return known?.Error ?? new(KevaException.NoAnswer, "The call timed out before the client could send it.");
+            return known?.Error ?? UnsentError();
         }
 
         var unknown = doubt.Error;
@@ -246,6 +270,20 @@ internal sealed class Call
             Status = unknown.Status,
             MayHaveTakenEffect = true,
             Unsettled = UnsettledWrite.Of(Request),
+        };
+    }
+
+    private KevaException UnsentError()
+    {
+        if (!wasCrowded)
+        {
+            return new(KevaException.NoAnswer, "The call timed out before the client could send it.");
+        }
+
+        return new("busy", "The application makes more calls than the cluster can serve, so this call was not sent. Try again later.")
+        {
+            Status = (int)HttpStatusCode.TooManyRequests,
+            Reason = ErrorReasons.Overloaded,
         };
     }
 
@@ -278,6 +316,9 @@ internal enum Verdict
 
     /// <summary>The node is fine, and gets a corrected request.</summary>
     Resend,
+
+    /// <summary>The cluster is overloaded. The request goes to the same node again, after a pause.</summary>
+    BackOff,
 
     FailOver,
 }

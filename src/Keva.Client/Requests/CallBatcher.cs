@@ -10,12 +10,16 @@ namespace Keva.Client.Requests;
 /// </summary>
 /// <param name="take">Removes from the queue as many calls as the next request can contain.</param>
 /// <param name="send">Sends a request with these calls, and completes them. This function never throws.</param>
-/// <param name="clock">Measures how long no request has ended.</param>
+/// <param name="clock">Measures how long the calls have waited.</param>
 /// <param name="group">The group of all calls; null if the client has no layout.</param>
 internal sealed class CallBatcher<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<List<T>, Task> send, TimeProvider clock, KeyGroup? group)
+    where T : WaitingCall
 {
-    /// <summary>A request that takes this long may be waiting for a space that has stopped. Other keys must not wait for it.</summary>
-    public static readonly TimeSpan StallTimeout = TimeSpan.FromMilliseconds(500);
+    /// <summary>
+    /// After this time, calls leave although the running requests go on. These may wait for a space that has stopped. Or the cluster is
+    /// overloaded, and only the <see cref="RequestLimiter"/> decides which requests it gets.
+    /// </summary>
+    public static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(100);
 
     /// <summary>A request with this many calls shows that the application is busy.</summary>
     public const int BusyCalls = 16;
@@ -37,7 +41,6 @@ internal sealed class CallBatcher<T>(Func<ConcurrentQueue<T>, List<T>> take, Fun
 
     private readonly ConcurrentQueue<T> waiting = new();
     private int inFlight;
-    private int turns;
     private long busyAt;
     private bool isMonitoringStall;
 
@@ -112,29 +115,25 @@ internal sealed class CallBatcher<T>(Func<ConcurrentQueue<T>, List<T>> take, Fun
     /// <summary>Returns false if a monitor is already running.</summary>
     private bool TryBeginMonitoring() => !Interlocked.Exchange(ref isMonitoringStall, true);
 
-    /// <summary>If all running requests stall, sends the waiting calls beside them.</summary>
+    /// <summary>Sends the calls that have waited too long, beside the running requests.</summary>
     private async Task MonitorStallAsync()
     {
         Activity.Current = null;
-        var silentSince = clock.GetTimestamp();
         do
         {
-            var before = Volatile.Read(ref turns);
             await Task.Delay(SlowTime, clock).ConfigureAwait(false);
             if (!waiting.IsEmpty && TryBegin())
             {
                 _ = SendWaitingAsync();
             }
 
-            var hasStalled = clock.GetElapsedTime(silentSince) >= StallTimeout;
-            if (hasStalled || HasTurnedSince(before))
+            while (waiting.TryPeek(out var oldest) && clock.GetElapsedTime(oldest.Began) >= MaxWait)
             {
-                silentSince = clock.GetTimestamp();
-            }
-
-            if (hasStalled)
-            {
-                SendBesideRunningRequests(before);
+                var calls = take(waiting);
+                if (calls.Count > 0)
+                {
+                    _ = send(calls);
+                }
             }
 
             Interlocked.Exchange(ref isMonitoringStall, false);
@@ -142,36 +141,12 @@ internal sealed class CallBatcher<T>(Func<ConcurrentQueue<T>, List<T>> take, Fun
         while (!waiting.IsEmpty && TryBeginMonitoring());
     }
 
-    /// <summary>Sends waiting calls beyond the limit. Stops as soon as the queue moves by itself again.</summary>
-    private void SendBesideRunningRequests(int turnsBefore)
-    {
-        for (var sent = 0; sent < maxInFlight; sent++)
-        {
-            if (HasTurnedSince(turnsBefore))
-            {
-                return;
-            }
-
-            var calls = take(waiting);
-            if (calls.Count == 0)
-            {
-                return;
-            }
-
-            _ = send(calls);
-        }
-    }
-
-    /// <summary>Whether <see cref="SendWaitingAsync"/> has looked at the queue since <see cref="turns"/> had this value.</summary>
-    private bool HasTurnedSince(int turnsBefore) => turnsBefore != Volatile.Read(ref turns);
-
     private async Task SendWaitingAsync()
     {
         // Keep the following requests out of the trace of the request that has just ended.
         Activity.Current = null;
         while (true)
         {
-            Interlocked.Increment(ref turns);
             var calls = Volatile.Read(ref inFlight) > Limit ? [] : take(waiting);
             if (calls.Count > 0)
             {

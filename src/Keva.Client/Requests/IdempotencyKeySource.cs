@@ -7,8 +7,8 @@ namespace Keva.Client.Requests;
 /// Numbers the client's writes, so that the cluster applies each write only once, no matter how many times the client sends it. To
 /// recognise a repeated write, the cluster stores the results of writes for ten minutes, but it can hold only a limited number of
 /// results. So from time to time, the client lists the earlier writes whose answers it has received, and sends that list along with a new
-/// write. The cluster then drops the results of the listed writes. The client never lists a write with an unanswered attempt, which may
-/// still be in flight. The cluster keeps the result of such a write for the full ten minutes.
+/// write. The cluster then drops the results of the listed writes. The client never lists a write that it has sent again after an
+/// unanswered attempt, which may still be in flight. The cluster keeps the result of such a write for the full ten minutes.
 /// </summary>
 internal sealed class IdempotencyKeySource(ClientRuntime runtime)
 {
@@ -18,7 +18,7 @@ internal sealed class IdempotencyKeySource(ClientRuntime runtime)
     private const int AnsweredBatchSize = 64;
 
     /// <summary>A node ignores further keys in one report.</summary>
-    private const int MaxReported = 128;
+    public const int MaxReported = 128;
 
     private readonly string client = runtime.NewGuid().ToString("N");
     private readonly ConcurrentQueue<string> answered = new();

@@ -104,6 +104,11 @@ internal sealed class NodeConnections : IDisposable
             var authorization = token.Header;
             var expected = node.Cluster.IsDefinedBy(node) ? null : node.Cluster.Id;
             using var message = new NodeMessage(node, request, authorization, expected) { ReliesOnProof = node.Proof is not null };
+            if (request.IsWrite)
+            {
+                message.SetTimeout(timeout);
+            }
+
             var after = Seen.AddTo(message);
             HttpResponseMessage response;
             try

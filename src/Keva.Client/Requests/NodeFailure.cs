@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Keva.Api;
 
 namespace Keva.Client.Requests;
 
@@ -31,6 +32,12 @@ internal sealed record NodeFailure(KevaException Error, TimeSpan Duration)
     public bool IsTimeout => Error.InnerException is OperationCanceledException && !IsUnsent;
 
     public bool IsUnavailable => Error.Status == Unavailable;
+
+    /// <inheritdoc cref="ErrorReasons.Overloaded"/>
+    public bool IsOverload => Error.Reason == ErrorReasons.Overloaded;
+
+    /// <summary>Whether the cluster would refuse further writes, too, however many the client sent.</summary>
+    public bool IsForLackOfCapacity => IsOverload || Error.Code == "disk_full";
 
     /// <summary>How long the address wants no further attempt; null if it has not said so.</summary>
     public TimeSpan? WantedWait { get; init; }

@@ -9,6 +9,9 @@ internal sealed class NodeMessage : HttpRequestMessage
 {
     public const string HeartbeatHeader = "Keva-Heartbeat";
 
+    // A node refuses a longer one.
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(10);
+
     private static readonly MediaTypeHeaderValue Json = new("application/json");
 
     // A key may be "..", so the URL must not be normalised.
@@ -40,6 +43,13 @@ internal sealed class NodeMessage : HttpRequestMessage
     }
 
     public NodeEndpoint Node { get; }
+
+    /// <summary>Tells the node how long the client waits for the answer to a write, so that the node can refuse it in time.</summary>
+    public void SetTimeout(TimeSpan timeout)
+    {
+        var milliseconds = (long)Math.Clamp(timeout.TotalMilliseconds, 1, MaxTimeout.TotalMilliseconds);
+        Headers.TryAddWithoutValidation("Keva-Timeout", RequestText.FormatMilliseconds(milliseconds));
+    }
 
     /// <summary>Whether the request may go only to the process that has given the endpoint's <see cref="ClusterProof"/>.</summary>
     public bool ReliesOnProof { get; init; }

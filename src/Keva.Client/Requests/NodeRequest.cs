@@ -62,6 +62,8 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     /// <summary>The calls that have waited for this request; null if the request leaves as soon as the application has called.</summary>
     public IReadOnlyList<WaitingCall>? Calls { get; init; }
 
+    public bool IsMostlyCancelled => 2 * Calls?.Count(static call => call.Cancellation.IsCancellationRequested) > Calls?.Count;
+
     /// <summary>Whether this is a write that must be applied only once.</summary>
     public bool NeedsIdempotencyKey { get; init; }
 

@@ -3,17 +3,27 @@ namespace Keva.Client.Requests;
 /// <summary>Requests that are likely to be slow together: those of one operation, in one Raft group and one top folder.</summary>
 internal readonly record struct Flow(string Operation, string? Group, string? Folder);
 
+/// <summary>How the wait for a place has ended.</summary>
+/// <param name="HasPlace">If true, the caller must call <see cref="RequestLimiter.Leave"/>.</param>
+/// <param name="WasCrowded">Whether the request has waited while the cluster served other requests of its flow.</param>
+internal readonly record struct Admission(bool HasPlace, bool WasCrowded);
+
 /// <summary>
 /// Limits the requests in flight, and so the connections. Waiting flows take turns. Above the limit lies a reserve of half the limit, for
 /// flows with few requests. So neither a burst nor a stopped space holds up the other calls. Any thread may use this class.
 /// </summary>
-internal sealed class RequestLimiter(int limit, TimeProvider clock)
+/// <param name="sheds">Whether a request fails early if the cluster cannot serve it in time.</param>
+internal sealed class RequestLimiter(int limit, bool sheds, TimeProvider clock)
 {
     /// <summary>A flow may use the reserve while it has fewer requests in flight.</summary>
     public const int FewRequests = 4;
 
+    // A request with less time than this many usual answers would probably end with an unknown outcome.
+    private const double MinLatenciesLeft = 1.5;
+
     private readonly Lock gate = new();
     private readonly Dictionary<Flow, FlowState> flows = [];
+    private readonly long created = clock.GetTimestamp();
 
     // The flows with waiting requests.
     private readonly LinkedList<FlowState> turns = [];
@@ -21,11 +31,14 @@ internal sealed class RequestLimiter(int limit, TimeProvider clock)
 
     private bool IsFull => inFlight - limit >= limit / 2;
 
-    /// <summary>Waits for a place. Returns false after the timeout. After true, the caller must call <see cref="Leave"/>.</summary>
-    public ValueTask<bool> EnterAsync(Flow flow, TimeSpan timeout, CancellationToken cancellation)
+    private TimeSpan Now => clock.GetElapsedTime(created);
+
+    /// <summary>Waits for a place.</summary>
+    /// <param name="left">What is left of the call's timeout.</param>
+    public ValueTask<Admission> EnterAsync(Flow flow, TimeSpan left, TimeSpan timeout, CancellationToken cancellation)
     {
         FlowState? state;
-        LinkedListNode<TaskCompletionSource> waiter;
+        LinkedListNode<Waiter> waiter;
         lock (gate)
         {
             if (!flows.TryGetValue(flow, out state))
@@ -37,59 +50,104 @@ internal sealed class RequestLimiter(int limit, TimeProvider clock)
             if (HasPlaceFor(state))
             {
                 Count(state, 1);
-                return ValueTask.FromResult(true);
+                return ValueTask.FromResult(new Admission(HasPlace: true, WasCrowded: false));
             }
 
-            waiter = state.Waiters.AddLast(new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+            var now = Now;
+            state.Backlog ??= new Backlog(now);
+            state.Backlog.Advance(now);
+            state.Backlog.OnQueued();
+            waiter = state.Waiters.AddLast(new Waiter(now - (timeout - left), timeout));
             state.Turn ??= turns.AddLast(state);
         }
 
-        return WaitAsync(state, waiter, timeout, cancellation);
+        return WaitAsync(state, waiter, left, cancellation);
     }
 
-    public void Leave(Flow flow)
+    /// <param name="duration">How long the request has had its place.</param>
+    public void Leave(Flow flow, RequestEnd end, TimeSpan duration)
     {
         lock (gate)
         {
-            Count(flows[flow], -1);
-            while (turns.Count > 0 && !IsFull)
+            var now = Now;
+            var state = flows[flow];
+            state.OnEnded(end, duration, now);
+            if (sheds)
             {
-                var next = turns.FirstOrDefault(HasPlaceFor);
-                if (next?.Turn is not { } turn || next.Waiters.First is not { } waiter)
+                ShedOldest(state, now);
+            }
+
+            Count(state, -1);
+            while (turns.Count > 0 && !IsFull && turns.FirstOrDefault(HasPlaceFor) is { } next)
+            {
+                Serve(next, now);
+            }
+        }
+    }
+
+    private async ValueTask<Admission> WaitAsync(
+        FlowState state, LinkedListNode<Waiter> waiter, TimeSpan left, CancellationToken cancellation)
+    {
+        var result = waiter.Value.Result.Task;
+        await ((Task)result).WaitAsync(Call.ForTimer(left), clock, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (gate)
+        {
+            if (!result.IsCompleted)
+            {
+                state.Backlog!.Advance(Now);
+                if (cancellation.IsCancellationRequested)
                 {
-                    return;
+                    state.Backlog.OnEnded(RequestEnd.Abandoned);
                 }
 
-                turns.Remove(turn);
-                turns.AddLast(turn);
-                EndWait(next, waiter, places: 1);
-                waiter.Value.SetResult();
+                EndWait(state, waiter, hasPlace: false);
             }
         }
-    }
 
-    private async ValueTask<bool> WaitAsync(
-        FlowState state, LinkedListNode<TaskCompletionSource> waiter, TimeSpan timeout, CancellationToken cancellation)
-    {
-        await waiter.Value.Task.WaitAsync(Call.ForTimer(timeout), clock, cancellation)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        lock (gate)
+        var admission = await result.ConfigureAwait(false);
+        if (!admission.HasPlace)
         {
-            if (waiter.Value.Task.IsCompleted)
-            {
-                return true;
-            }
-
-            EndWait(state, waiter, places: 0);
+            cancellation.ThrowIfCancellationRequested();
         }
 
-        cancellation.ThrowIfCancellationRequested();
-        return false;
+        return admission;
     }
 
-    private bool HasPlaceFor(FlowState state) => inFlight < limit || (!IsFull && state.InFlight < FewRequests);
+    private bool HasPlaceFor(FlowState state) =>
+        (inFlight < limit || (!IsFull && state.InFlight < FewRequests)) && state.Limit.Allows(state.InFlight);
 
-    private void EndWait(FlowState state, LinkedListNode<TaskCompletionSource> waiter, int places)
+    private void ShedOldest(FlowState state, TimeSpan now)
+    {
+        while (state.Waiters.First is { } oldest
+            && state.Backlog!.IsOverloaded(state.Waiters.Count, oldest.Value.Timeout, now)
+            && now - oldest.Value.Began > Backlog.MaxWaitShare * oldest.Value.Timeout)
+        {
+            EndWait(state, oldest, hasPlace: false);
+        }
+    }
+
+    /// <summary>Ends the wait of one request. The flow keeps its turn if that request has too little time left.</summary>
+    private void Serve(FlowState state, TimeSpan now)
+    {
+        var backlog = state.Backlog!;
+        backlog.Advance(now);
+        var oldest = state.Waiters.First!;
+        var isNewestNext = sheds && backlog.ServesNewestFirst(state.Waiters.Count, oldest.Value.Timeout, now);
+        var next = isNewestNext ? state.Waiters.Last! : oldest;
+
+        // A request with most of its time left always goes. Its answer may show that the cluster is fast again.
+        var left = next.Value.Timeout - (now - next.Value.Began);
+        var isLate = sheds && backlog.IsMoving && left < MinLatenciesLeft * state.Latency && left < next.Value.Timeout / 2;
+        if (!isLate)
+        {
+            turns.Remove(state.Turn!);
+            turns.AddLast(state.Turn!);
+        }
+
+        EndWait(state, next, hasPlace: !isLate);
+    }
+
+    private void EndWait(FlowState state, LinkedListNode<Waiter> waiter, bool hasPlace)
     {
         state.Waiters.Remove(waiter);
         if (state.Waiters.Count == 0)
@@ -98,7 +156,8 @@ internal sealed class RequestLimiter(int limit, TimeProvider clock)
             state.Turn = null;
         }
 
-        Count(state, places);
+        Count(state, hasPlace ? 1 : 0);
+        waiter.Value.Result.SetResult(new Admission(hasPlace, WasCrowded: state.Backlog!.IsMoving));
     }
 
     private void Count(FlowState state, int places)
@@ -111,14 +170,41 @@ internal sealed class RequestLimiter(int limit, TimeProvider clock)
         }
     }
 
+    /// <param name="Began">When the application made the call.</param>
+    private sealed record Waiter(TimeSpan Began, TimeSpan Timeout)
+    {
+        public TaskCompletionSource<Admission> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
     private sealed class FlowState(Flow flow)
     {
+        private const double WeightOfLatest = 0.125;
+
         public Flow Flow => flow;
 
         public int InFlight { get; set; }
 
-        public LinkedList<TaskCompletionSource> Waiters { get; } = [];
+        public AdaptiveLimit Limit { get; } = new();
+
+        /// <summary>A moving average of how long the cluster takes to answer.</summary>
+        public TimeSpan Latency { get; private set; }
+
+        /// <summary>Null until a request has had to wait.</summary>
+        public Backlog? Backlog { get; set; }
+
+        public LinkedList<Waiter> Waiters { get; } = [];
 
         public LinkedListNode<FlowState>? Turn { get; set; }
+
+        public void OnEnded(RequestEnd end, TimeSpan duration, TimeSpan now)
+        {
+            Limit.OnEnded(end, InFlight, now);
+            Backlog?.Advance(now);
+            Backlog?.OnEnded(end);
+            if (end == RequestEnd.Served)
+            {
+                Latency += WeightOfLatest * (duration - Latency);
+            }
+        }
     }
 }

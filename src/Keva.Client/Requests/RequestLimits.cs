@@ -6,9 +6,9 @@ namespace Keva.Client.Requests;
 internal sealed class RequestLimits(int limit, TimeProvider clock)
 {
     // Requests that begin, renew or end a lease have their own places, because a delay may cost a lock or a job.
-    private readonly RequestLimiter leases = new(Math.Max(1, limit / 2), clock);
+    private readonly RequestLimiter leases = new(Math.Max(1, limit / 2), sheds: false, clock);
 
-    public RequestLimiter Data { get; } = new(limit, clock);
+    public RequestLimiter Data { get; } = new(limit, sheds: true, clock);
 
     public static Flow FlowOf(NodeRequest request, KeyGroup? group)
     {
@@ -16,6 +16,14 @@ internal sealed class RequestLimits(int limit, TimeProvider clock)
         var topFolder = keys?[..(keys.IndexOf('/', StringComparison.Ordinal) + 1)];
         return new Flow(request.Operation, group?.Name, topFolder);
     }
+
+    /// <param name="failure">Null if a node has answered.</param>
+    public static RequestEnd EndOf(NodeFailure? failure) => failure switch
+    {
+        null => RequestEnd.Served,
+        { IsForLackOfCapacity: true } => RequestEnd.Refused,
+        _ => RequestEnd.Other,
+    };
 
     /// <summary>Returns null if the request never waits in the client: a long wait, a stream, a probe, or a session's renewal.</summary>
     public RequestLimiter? LimiterOf(NodeRequest request)

@@ -18,6 +18,7 @@ internal sealed record Requester
 
     private readonly NodeConnections connections;
     private readonly IdempotencyKeySource idempotencyKeys;
+    private readonly CancelledWrites cancelledWrites = new();
 
     public Requester(KnownNodes nodes, NodeConnections connections, TimeSpan timeout, LeaderDiscovery? leaders = null)
     {
@@ -171,6 +172,22 @@ internal sealed record Requester
         },
         cancellation);
 
+    /// <summary>Reports idempotency keys with a transaction that does nothing. The request does not appear in telemetry.</summary>
+    /// <param name="key">Any key that the client may read.</param>
+    /// <exception cref="KevaException">The request was refused, or not answered in time.</exception>
+    public ValueTask<NodeAnswer> ReportAnsweredAsync(string answered, string key)
+    {
+        var nothing = new KevaTransaction { If = [KevaCondition.RevisionIs(key, long.MaxValue)], Then = [KevaCommand.Get(key)] };
+        var request = new NodeRequest("report", HttpMethod.Post, "/v1/storage/txn")
+        {
+            Body = KevaJson.Write(nothing.ToMessage(), KevaJson.Default.TransactionMessage),
+            IsJson = true,
+            IsRead = true,
+            Answered = answered,
+        };
+        return RetryAsync(request, expected: 0, ReadWhole, Ended);
+    }
+
     /// <inheritdoc cref="ClusterIdPoll.NextAsync"/>
     public Task<string?> PollClusterIdAsync() => connections.ClusterIdPoll.NextAsync(this);
 
@@ -284,6 +301,13 @@ internal sealed record Requester
                 continue;
             }
 
+            if (verdict == Verdict.BackOff && !AsksOnce)
+            {
+                var pause = call.NextPause(FairTimeLeft(call), awaitsMembers: false, addresses: 1);
+                await DelayAsync(pause, cancellation).ConfigureAwait(false);
+                continue;
+            }
+
             if (outcome.WasCutShort && failure.IsTimeout && TimeLeft(call) < call.FirstTimeLimit / 10)
             {
                 // Only a probe can tell whether the node is to blame.
@@ -317,19 +341,21 @@ internal sealed record Requester
         var flow = RequestLimits.FlowOf(call.Request, group);
         if (limiter is not null)
         {
-            var entering = limiter.EnterAsync(flow, FairTimeLeft(call), cancellation);
-            var hasEnteredAtOnce = entering.IsCompletedSuccessfully && entering.Result;
+            var entering = limiter.EnterAsync(flow, FairTimeLeft(call), call.TotalTime, cancellation);
+            var hasEnteredAtOnce = entering.IsCompletedSuccessfully && entering.Result is { HasPlace: true, WasCrowded: false };
             if (!hasEnteredAtOnce)
             {
-                var hasPlace = await entering.ConfigureAwait(false);
-                call.OnWaited(Nodes.LatestRefusal);
-                if (!hasPlace)
+                var admission = await entering.ConfigureAwait(false);
+                call.OnWaited(Nodes.LatestRefusal, admission.WasCrowded);
+                if (!admission.HasPlace)
                 {
                     throw call.ToException();
                 }
             }
         }
 
+        var entered = Clock.GetTimestamp();
+        var end = RequestEnd.Other;
         try
         {
             var (node, leader) = await ChooseAsync(call, group, cancellation).ConfigureAwait(false);
@@ -342,11 +368,20 @@ internal sealed record Requester
             var timeLimit = AsksOnce ? left : call.TimeLimit(left);
             var attempt = new Attempt(node, call.Request, group, timeLimit, expected);
             var (answer, failure) = await Attempts.RunAsync(attempt, IsOnCallingThread, read, cancellation).ConfigureAwait(false);
+            end = RequestLimits.EndOf(failure);
             return new(node, leader, answer, failure) { WasCutShort = call.IsCutShort(left) };
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            end = RequestEnd.Abandoned;
+            cancelledWrites.Add(call, this);
+            throw;
         }
         finally
         {
-            limiter?.Leave(flow);
+            // A batch that nobody awaits may not even have been sent.
+            var isAbandoned = end == RequestEnd.Other && call.Request.IsMostlyCancelled;
+            limiter?.Leave(flow, isAbandoned ? RequestEnd.Abandoned : end, Clock.GetElapsedTime(entered));
         }
     }
 

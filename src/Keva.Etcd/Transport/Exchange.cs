@@ -6,6 +6,7 @@ using System.Text.Json.Nodes;
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Keva.Etcd.Calls;
+using Keva.Node.Contracts;
 using Keva.Node.Fronts.Http.Connections;
 using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway.Http;
@@ -50,6 +51,9 @@ internal sealed class Exchange : IDisposable
         // Hide the timeout from the gRPC library, which would complete the answer while a stream is still writing to it.
         Timeout = GrpcTimeout.Parse(http.Request.Headers.GrpcTimeout.ToString());
         http.Request.Headers.GrpcTimeout = default;
+
+        // etcd's clients do not repeat a refused write, so it may wait for as long as it can still be served.
+        meter.Patience = new Patience(Timeout > TimeSpan.Zero ? Timeout / 2 : null, http.RequestAborted);
         http.Features.Set(this);
         node.Metrics?.Started();
     }

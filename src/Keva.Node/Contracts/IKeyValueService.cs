@@ -131,7 +131,7 @@ public sealed record KevaFailure(KevaError Error, string Message, long? Limit = 
 
     internal FailureSource Source { get; init; }
 
-    /// <summary>The field <c>reason</c> of an HTTP error. It does not travel between nodes.</summary>
+    /// <summary>The field <c>reason</c> of an HTTP error. Only <c>overloaded</c> travels between nodes.</summary>
     internal string? Reason { get; init; }
 
     /// <summary>The field <c>progress</c> of an HTTP error. It does not travel between nodes.</summary>

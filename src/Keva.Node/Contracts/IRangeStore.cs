@@ -16,7 +16,8 @@ internal interface IRangeStore
     Task<KevaFailure?> OpenAsync();
 
     /// <param name="consistency">Counts only if the transaction cannot write.</param>
-    Task<RangeOutcome> RunAsync(RangeTransaction transaction, ReadConsistency consistency = ReadConsistency.Linearizable);
+    Task<RangeOutcome> RunAsync(
+        RangeTransaction transaction, ReadConsistency consistency = ReadConsistency.Linearizable, Patience patience = default);
 
     /// <summary>The watch may also report keys outside of the interval. The caller must not pass these on.</summary>
     /// <param name="since">The last revision whose changes the caller does not want, also a future one; null for now.</param>

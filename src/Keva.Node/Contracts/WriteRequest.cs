@@ -12,6 +12,8 @@ internal readonly record struct WriteRequest(ICommand Command, WriteRouting Rout
 
     public Atomicity Atomicity { get; init; }
 
+    public Patience Patience { get; init; }
+
     /// <summary>For a transaction that only reads, in one Raft group: the revision at which it reads; 0 for now.</summary>
     public long ReadsAt { get; init; }
 }

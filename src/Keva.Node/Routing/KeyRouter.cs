@@ -64,7 +64,7 @@ internal sealed class KeyRouter : IKeyStore
     {
         if (request.Command is WriteBatch batch)
         {
-            return WriteBatchAsync(batch, request.Routing);
+            return WriteBatchAsync(request, batch);
         }
 
         if (request.Command is Transaction used && request.Atomicity != Atomicity.None)
@@ -119,7 +119,7 @@ internal sealed class KeyRouter : IKeyStore
     public Task<ReadOutcome> FindAnswerAsync(Transaction transaction) => answers.FindAsync(Groups.GroupOf(transaction), transaction);
 
     /// <summary>Makes only one attempt. If a batch waited for a moving key, all its calls would wait.</summary>
-    private async Task<WriteOutcome> WriteBatchAsync(WriteBatch batch, WriteRouting routing)
+    private async Task<WriteOutcome> WriteBatchAsync(WriteRequest request, WriteBatch batch)
     {
         foreach (var call in batch.WantedCalls)
         {
@@ -128,10 +128,10 @@ internal sealed class KeyRouter : IKeyStore
 
         if (!HasGroups)
         {
-            return await stores.Main.TransactAsync(batch.ToTransaction(), routing);
+            return await new BatchRouter(batch, request, stores.Main.WriteAsync).RunAsync();
         }
 
-        var outcome = await routes.Transactions.AttemptBatchAsync(Groups, batch, routing);
+        var outcome = await routes.Transactions.AttemptBatchAsync(Groups, request, batch);
         if (outcome.Error is { IsWrongGroup: false, Reason: not ErrorReasons.NotTogether } failure)
         {
             return outcome with { Error = Report(failure, batch.FirstKey, Statistics.WriteFailed) };

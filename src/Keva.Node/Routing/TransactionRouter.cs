@@ -24,27 +24,26 @@ internal sealed class TransactionRouter(GroupStores stores, CoordinatorClient co
     /// <param name="transaction">The command of the request.</param>
     public Task<WriteOutcome> AttemptAsync(KeyGroups groups, WriteRequest request, Transaction transaction)
     {
-        var routing = request.Routing;
         if (StemRules.AreLiftedByRounds(transaction, request.Atomicity))
         {
-            return RunAsync(groups.GroupOf(transaction), transaction, routing, Shares.SpanGroups(groups.Table.Layout, transaction));
+            return RunAsync(groups.GroupOf(transaction), request, transaction, Shares.SpanGroups(groups.Table.Layout, transaction));
         }
 
         if (groups.Validate(transaction, request.Atomicity) is not { } refusal)
         {
-            return RunAsync(groups.GroupOf(transaction), transaction, routing, spansGroups: false);
+            return RunAsync(groups.GroupOf(transaction), request, transaction, spansGroups: false);
         }
 
         return transaction.IsConditionalRead
             ? ReadAsync(groups, request, transaction, hasOneOrder: true)
-            : RefuseAsync(groups, transaction, routing, refusal);
+            : RefuseAsync(groups, transaction, request.Routing, refusal);
     }
 
     /// <summary>
     /// Refuses a batch at once if its calls are in several groups, or if its first key is moving. So no call waits for another call's key.
     /// The refusal says nothing about earlier attempts. To learn their outcome, the client sends the batch again with all calls skipped.
     /// </summary>
-    public async Task<WriteOutcome> AttemptBatchAsync(KeyGroups groups, WriteBatch batch, WriteRouting routing)
+    public async Task<WriteOutcome> AttemptBatchAsync(KeyGroups groups, WriteRequest request, WriteBatch batch)
     {
         var group = groups.Find(batch.FirstKey);
         if (batch.WantedCalls.Any(call => groups.GroupOf(call).Number != group.Number))
@@ -52,14 +51,15 @@ internal sealed class TransactionRouter(GroupStores stores, CoordinatorClient co
             return WriteOutcome.Failed(BatchNotTogether);
         }
 
-        var outcome = await RunAsync(group, batch.ToTransaction(), routing, spansGroups: false);
+        var outcome = await new BatchRouter(batch, request, one => RunAsync(group, one, (Transaction)one.Command, spansGroups: false))
+            .RunAsync();
         return outcome.Error is { IsWrongGroup: true } && batch.WantedCalls.Any() ? WriteOutcome.Failed(BatchNotTogether) : outcome;
     }
 
     /// <param name="group">The group of the first key.</param>
-    public async Task<WriteOutcome> RunAsync(RaftGroup group, Transaction transaction, WriteRouting routing, bool spansGroups)
+    public async Task<WriteOutcome> RunAsync(RaftGroup group, WriteRequest request, Transaction transaction, bool spansGroups)
     {
-        if (answers.RecordWrite(group, transaction) && await answers.FindDoneInGroupZeroAsync(transaction, routing) is { } done)
+        if (answers.RecordWrite(group, transaction) && await answers.FindDoneInGroupZeroAsync(transaction, request.Routing) is { } done)
         {
             return done;
         }
@@ -70,7 +70,7 @@ internal sealed class TransactionRouter(GroupStores stores, CoordinatorClient co
         }
 
         // Group 0 holds no keys. It gives this refusal to the end of a session with keys in other groups.
-        var outcome = await stores.TransactAsync(group, transaction, routing);
+        var outcome = await stores.WriteAsync(group, new WriteRequest(transaction, request.Routing) { Patience = request.Patience });
         return RetryRules.ByCoordinator(outcome.Error) ? await coordinator.WriteAsync(transaction, spansGroups: group.IsMain) : outcome;
     }
 

@@ -66,6 +66,10 @@ internal sealed class BatchAnswer
 
     public byte[] ToArray() => [.. MemoryMarshal.AsBytes(statuses.AsSpan()), .. results.WrittenSpan];
 
+    /// <summary>Returns a result whose only record has the answer as its value.</summary>
+    public TransactionResult ToResult(ReadOnlyMemory<byte> firstKey) =>
+        new(true, [KeyValueRecord.Create(new RecordView(firstKey.Span, ToArray(), 1, 1, 1))], 0);
+
     private static long MaxSizeOf(ReadOnlySpan<TransactionStep> steps, Func<ReadOnlyMemory<byte>, int> lengthOf)
     {
         var size = 0L;

@@ -28,8 +28,7 @@ internal sealed class BatchExecutor(RecordTable table, long index, long term)
             }
         }
 
-        var record = KeyValueRecord.Create(new RecordView(transaction.FirstKey.Span, answer.ToArray(), 1, 1, 1));
-        return (revision, new TransactionResult(true, [record], 0));
+        return (revision, answer.ToResult(transaction.FirstKey));
     }
 
     /// <summary>Returns the store's revision after the call.</summary>

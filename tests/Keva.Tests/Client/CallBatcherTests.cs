@@ -1,4 +1,6 @@
+using Keva.Client;
 using Keva.Client.Requests;
+using Keva.Client.Requests.Writes;
 using Keva.Client.Routing;
 
 namespace Keva.Tests.Client;
@@ -6,7 +8,7 @@ namespace Keva.Tests.Client;
 /// <summary>How many requests the client has in flight for one Raft group.</summary>
 public sealed class CallBatcherTests
 {
-    private const int Busy = CallBatcher<int>.BusyCalls;
+    private const int Busy = CallBatcher<WaitingCall>.BusyCalls;
     private const int Full = WaitingCall.MaxBatchSize;
 
     private readonly ManualTime clock = new();
@@ -59,7 +61,7 @@ public sealed class CallBatcherTests
     {
         var batcher = BusyBatcher();
         AnswerOldest();
-        clock.Skip(CallBatcher<int>.BusyTime);
+        clock.Skip(CallBatcher<WaitingCall>.BusyTime);
 
         Call(batcher, 2);
 
@@ -75,20 +77,32 @@ public sealed class CallBatcherTests
         Call(batcher, 3);
         Assert.Equal([Busy], Sizes);
 
-        clock.Advance(CallBatcher<int>.SlowTime);
+        clock.Advance(CallBatcher<WaitingCall>.SlowTime);
 
         Assert.Equal([Busy, 3], Sizes);
     });
 
-    private static void Call(CallBatcher<int> batcher, int count)
+    [Fact]
+    public Task Calls_that_have_waited_too_long_all_leave_beside_the_running_requests() => Task.Run(() =>
+    {
+        var batcher = BatcherFor(isPart: true);
+        Call(batcher, 2 + (9 * Full));
+
+        clock.Advance(CallBatcher<WaitingCall>.MaxWait);
+
+        Assert.Equal(2 + 9, Sizes.Length);
+    });
+
+    private void Call(CallBatcher<WaitingCall> batcher, int count)
     {
         for (var call = 0; call < count; call++)
         {
-            batcher.Add(call);
+            batcher.Add(new WaitingWrite<int>(
+                "delete", new() { Then = [KevaCommand.Delete("a")] }, null!, null!, clock.GetTimestamp(), default));
         }
     }
 
-    private CallBatcher<int> BusyBatcher()
+    private CallBatcher<WaitingCall> BusyBatcher()
     {
         var batcher = BatcherFor(isPart: true);
         Call(batcher, 2 + Busy);
@@ -97,10 +111,10 @@ public sealed class CallBatcherTests
         return batcher;
     }
 
-    private CallBatcher<int> BatcherFor(bool isPart) => new(
+    private CallBatcher<WaitingCall> BatcherFor(bool isPart) => new(
         waiting =>
         {
-            var calls = new List<int>();
+            var calls = new List<WaitingCall>();
             while (calls.Count < Full && waiting.TryDequeue(out var call))
             {
                 calls.Add(call);

@@ -12,7 +12,7 @@ public sealed class CancelledWriteTests : IDisposable
     private const int AtOnce = 4;
 
     /// <summary>After a larger batch, the client would keep only one request in flight for some milliseconds.</summary>
-    private const int Batched = CallBatcher<int>.BusyCalls - 1;
+    private const int Batched = CallBatcher<WaitingCall>.BusyCalls - 1;
 
     private readonly CancellationTokenSource cancel = new();
     private readonly TaskCompletionSource areAllAsked = new();

@@ -11,7 +11,7 @@ public sealed class RequestLimiterTests
     private readonly ManualTime clock = new();
     private readonly RequestLimiter limiter;
 
-    public RequestLimiterTests() => limiter = new RequestLimiter(Limit, clock);
+    public RequestLimiterTests() => limiter = new RequestLimiter(Limit, sheds: true, clock);
 
     [Fact]
     public void Beside_a_burst_other_flows_get_a_few_places_until_the_reserve_is_used_up()
@@ -28,7 +28,7 @@ public sealed class RequestLimiterTests
     {
         var (burst, other) = (Enter("burst/", 100), Enter("other/", 100));
 
-        Enumerable.Range(0, RequestLimiter.FewRequests + 2).ToList().ForEach(_ => limiter.Leave(FlowOf("burst/")));
+        Enumerable.Range(0, RequestLimiter.FewRequests + 2).ToList().ForEach(_ => Leave("burst/"));
 
         Assert.True(await burst[Limit].WaitAsync(Deadline));
         Assert.True(await other[RequestLimiter.FewRequests].WaitAsync(Deadline));
@@ -39,19 +39,36 @@ public sealed class RequestLimiterTests
     {
         using var cancellation = new CancellationTokenSource();
         var late = Enter("a/", Limit + 1)[^1];
-        var cancelled = limiter.EnterAsync(FlowOf("a/"), TimeSpan.MaxValue, cancellation.Token).AsTask();
+        var cancelled = limiter.EnterAsync(FlowOf("a/"), TimeSpan.MaxValue, TimeSpan.MaxValue, cancellation.Token).AsTask();
 
         await cancellation.CancelAsync();
         clock.Advance(TimeSpan.FromSeconds(2));
 
         Assert.False(await late.WaitAsync(Deadline));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled.WaitAsync(Deadline));
-        limiter.Leave(FlowOf("a/"));
+        Leave("a/");
         Assert.Equal([true, false], Enter("a/", 2).Select(place => place.IsCompleted));
+    }
+
+    [Fact]
+    public void Refusals_that_come_together_lower_the_limit_once_and_only_for_their_own_flow()
+    {
+        Enter("busy/", 10);
+
+        Leave("busy/", RequestEnd.Refused);
+        Leave("busy/", RequestEnd.Refused);
+        Enumerable.Range(0, 4).ToList().ForEach(_ => Leave("busy/", RequestEnd.Other));
+
+        Assert.Equal([true, true, false], Enter("busy/", 3).Select(place => place.IsCompleted));
+        Assert.All(Enter("other/", 8), place => Assert.True(place.IsCompleted));
     }
 
     private static Flow FlowOf(string folder) => new("get", Group: null, folder);
 
-    private Task<bool>[] Enter(string folder, int count) =>
-        [.. Enumerable.Range(0, count).Select(_ => limiter.EnterAsync(FlowOf(folder), TimeSpan.FromSeconds(1), default).AsTask())];
+    private Task<bool>[] Enter(string folder, int count) => [.. Enumerable.Range(0, count).Select(_ => EnterAsync(folder))];
+
+    private async Task<bool> EnterAsync(string folder) =>
+        (await limiter.EnterAsync(FlowOf(folder), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1), default)).HasPlace;
+
+    private void Leave(string folder, RequestEnd end = RequestEnd.Served) => limiter.Leave(FlowOf(folder), end, TimeSpan.Zero);
 }

@@ -20,6 +20,7 @@ internal sealed class LineRequest(Requester requester, KeyGroup? group, RefusalP
     private LeaderNode? leader;
     private long sentAt;
     private bool mayHaveLostReport = true;
+    private RequestEnd outcome;
 
     public bool HasRoomFor(Line line) =>
         bytes + BatchLines.LengthOf(line.Call.Request) <= BatchLines.MaxBytes && reads + line.Call.Request.Reads <= BatchLimits.MaxReads;
@@ -39,12 +40,18 @@ internal sealed class LineRequest(Requester requester, KeyGroup? group, RefusalP
         var limiter = requester.Limits?.Data;
         var flow = new Flow("batch", group?.Name, Folder: null);
         var wait = TimeSpan.FromTicks(Math.Max(0, requester.TimeLeft(lines[0].Call).Ticks));
-        if (limiter is not null && !await limiter.EnterAsync(flow, wait, CancellationToken.None).ConfigureAwait(false))
+        if (limiter is not null)
         {
-            EndRest(static line => line.ContinueAlone(failed: null));
-            return;
+            var admission = await limiter.EnterAsync(flow, wait, requester.Timeout, CancellationToken.None).ConfigureAwait(false);
+            lines.ForEach(line => line.Call.OnWaited(requester.Nodes.LatestRefusal, admission.WasCrowded));
+            if (!admission.HasPlace)
+            {
+                EndRest(static line => line.Fail(line.Call.ToException()));
+                return;
+            }
         }
 
+        var entered = requester.Clock.GetTimestamp();
         try
         {
             await AttemptAsync().ConfigureAwait(false);
@@ -55,7 +62,7 @@ internal sealed class LineRequest(Requester requester, KeyGroup? group, RefusalP
         }
         finally
         {
-            limiter?.Leave(flow);
+            limiter?.Leave(flow, outcome, requester.Clock.GetElapsedTime(entered));
         }
     }
 
@@ -124,6 +131,7 @@ internal sealed class LineRequest(Requester requester, KeyGroup? group, RefusalP
 
     private void OnFailure(Line line, NodeEndpoint node, NodeFailure failure)
     {
+        outcome = failure.IsForLackOfCapacity ? RequestEnd.Refused : outcome;
         var leftWhenSent = requester.TimeLeft(line.Call) + requester.Clock.GetElapsedTime(sentAt);
         var wasCutShort = line.Call.IsCutShort(leftWhenSent);
         line.ContinueAlone(new AttemptOutcome<NodeAnswer>(node, leader, default, failure) { WasCutShort = wasCutShort });
@@ -187,6 +195,7 @@ internal sealed class LineRequest(Requester requester, KeyGroup? group, RefusalP
         mayHaveLostReport &= IdempotencyKeySource.MayLoseReport(answer.Status);
         if (answer.Status == (int)HttpStatusCode.OK)
         {
+            outcome = outcome == RequestEnd.Refused ? outcome : RequestEnd.Served;
             requester.Nodes.OnAnswer(node);
             line.Complete(answer);
             return;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using Keva.Node.Contracts;
 using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -18,6 +19,8 @@ public sealed record ClientWrite(ICommand Command, WriteRouting Routing)
 
     /// <summary>Between nodes: the write must get a higher revision than this one; 0 for any.</summary>
     internal long After { get; init; }
+
+    internal Patience Patience { get; init; }
 
     /// <summary>
     /// The command as another node has encoded it; empty for this node's own clients. The gateway that gets the write owns these bytes,

@@ -1,4 +1,5 @@
 using Keva.Node.Contracts;
+using Keva.Node.Group.Requests;
 using Keva.Store;
 
 namespace Keva.Node.Gateway;
@@ -11,8 +12,6 @@ namespace Keva.Node.Gateway;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GatewayOptions(TimeSpan RequestTimeout, TimeSpan LeaderWait, long MaxQueuedBytes, ulong Session)
 {
-    private const int MaxSmallWriteBytes = 16 * 1024;
-
     /// <summary>Returns the answer to all requests while the node is in quarantine; otherwise null.</summary>
     internal Func<KevaFailure?> QuarantineFailure { get; init; } = static () => null;
 
@@ -31,6 +30,10 @@ public sealed record GatewayOptions(TimeSpan RequestTimeout, TimeSpan LeaderWait
     /// <summary>Whether the group gets its keys from other groups, so that it has none before it has a layout.</summary>
     internal bool NeedsLayout { get; init; }
 
-    /// <summary>A small write may exceed <see cref="MaxQueuedBytes"/> by a sixteenth, so that large ones stop no renewal.</summary>
-    internal long MaxQueuedBytesFor(long writeBytes) => MaxQueuedBytes + (writeBytes <= MaxSmallWriteBytes ? MaxQueuedBytes / 16 : 0);
+    /// <summary>How long a write waits for room in the log, unless its client has less time.</summary>
+    internal TimeSpan MaxWait => RequestTimeout * 0.4;
+
+    /// <summary>A small write may exceed <see cref="MaxQueuedBytes"/> by a sixteenth, so that large ones do not crowd it out.</summary>
+    internal long MaxQueuedBytesFor(long writeBytes) =>
+        MaxQueuedBytes + (writeBytes <= Shedding.MaxSmallWriteBytes ? MaxQueuedBytes / 16 : 0);
 }

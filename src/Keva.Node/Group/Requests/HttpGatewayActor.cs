@@ -101,7 +101,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
             case Flush: OnFlush(); break;
             case GatheringEnded: OnGatheringEnded(); break;
             case Tick: OnTick(); break;
-            case CommandsApplied message: Answer(writes.OnApplied(message.Last, message.OwnResults)); break;
+            case CommandsApplied message: Answer(writes.OnApplied(message.Last, message.OwnResults, now())); break;
             case KeysRead message: OnKeysRead(message); break;
             case ReadConfirmed message: OnReadConfirmed(message); break;
             case ProposalsRefused message: OnProposalsRefused(message); break;

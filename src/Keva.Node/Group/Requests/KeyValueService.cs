@@ -54,7 +54,7 @@ internal sealed class KeyValueService(
 
     public Task<WriteOutcome> WriteAsync(WriteRequest request) => request.Command is Transaction { OnlyReads: true } reads
         ? ReadSeveralAsync(reads, request.ReadsAt)
-        : WriteAsync(new ClientWrite(request.Command, request.Routing));
+        : WriteAsync(new ClientWrite(request.Command, request.Routing) { Patience = request.Patience });
 
     public Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable) =>
         KevaActivity.HasListeners

@@ -2,107 +2,173 @@ using System.Numerics;
 
 namespace Keva.Node.Group.Requests;
 
-/// <summary>
-/// Makes a flood of large writes wait before it enters the log. The log keeps its entries in order, so a renewal would otherwise wait
-/// behind the whole flood. The pacer lets in about as many bytes as the group has finished in the last half second. Waiting writes of
-/// different sizes take turns, so a flood hardly delays another application's large writes either.
-/// </summary>
-/// <param name="minWindow">This many bytes may always be in flight.</param>
-internal sealed class WritePacer<T>(long minWindow)
+/// <summary>What the pacer knows of a write.</summary>
+/// <param name="cost">The write's bytes, plus a fixed amount for each write; 0 if the write never waits.</param>
+internal abstract class PacedWrite(long cost, TimeSpan arrived)
 {
-    /// <summary>A smaller write never waits.</summary>
-    private const int MinBytes = 4 * 1024;
+    public long Cost => cost;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+    public TimeSpan Arrived => arrived;
+
+    /// <summary>Null unless the write waits in the pacer.</summary>
+    public LinkedListNode<PacedWrite>? Place { get; set; }
+
+    public TimeSpan AdmittedAt { get; set; }
+
+    /// <summary>Whether no other write was in flight when this one was admitted.</summary>
+    public bool WasAlone { get; set; }
+}
+
+/// <summary>
+/// Makes a flood of writes wait before it enters the log. A waiting write can still be refused, and a renewal can overtake it. The pacer
+/// lets in as many bytes as the group has finished in the last interval. So the way through the log takes about one interval.
+/// </summary>
+/// <remarks>Writes of different sizes get equal shares of the bytes, so a flood hardly delays another application's writes.</remarks>
+/// <param name="maxWait">No write waits longer than this.</param>
+internal sealed class WritePacer(TimeSpan maxWait)
+{
+    /// <summary>This many bytes may always be in flight.</summary>
+    public const long MinWindow = 256 * 1024;
+
+    // A slow disk or a long link is busy only if the interval has several times the latency of a lone write.
+    private const int LatenciesPerInterval = 3;
+
+    private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(150);
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(1);
 
     // Sizes with the same number of binary digits share a queue.
-    private readonly SortedDictionary<int, LinkedList<(T Write, long Bytes)>> queues = [];
-    private int lastQueue;
+    private readonly SortedDictionary<int, SizeQueue> queues = [];
+    private long waitingBytes;
+    private long lastTurn;
     private long inFlight;
     private long finishedBefore;
     private long finished;
     private TimeSpan intervalBegan;
+    private TimeSpan loneLatency;
+    private TimeSpan? abandonedAt;
 
     /// <summary>The number of waiting writes.</summary>
     public int Count { get; private set; }
 
     /// <summary>Whether <see cref="Take"/> has a write to return.</summary>
-    public bool HasDue => Count > 0 && HasRoom;
+    public bool HasDue => Count > 0 && inFlight < Window;
 
-    private bool HasRoom => inFlight < Math.Max(minWindow, Math.Max(finishedBefore, finished));
+    private long Window => Math.Max(MinWindow, Math.Max(finishedBefore, finished));
 
-    /// <summary>Returns null if the write may be proposed at once. Otherwise the write waits, and the result is its place.</summary>
-    public LinkedListNode<(T Write, long Bytes)>? Add(T write, long bytes, TimeSpan now)
+    private TimeSpan Interval => new(Math.Clamp(LatenciesPerInterval * loneLatency.Ticks, MinInterval.Ticks, MaxInterval.Ticks));
+
+    /// <summary>Returns whether the write may be proposed at once. Otherwise it waits.</summary>
+    public bool Add(PacedWrite write, TimeSpan now)
     {
         Advance(now);
-        if (bytes < MinBytes)
+        if (write.Cost == 0 || (Count == 0 && inFlight < Window))
         {
-            return null;
+            Admit(write, now);
+            return true;
         }
 
-        if (Count == 0 && HasRoom)
-        {
-            inFlight += bytes;
-            return null;
-        }
-
-        Count++;
-        var digits = BitOperations.Log2((ulong)bytes);
+        var digits = DigitsOf(write);
         if (!queues.TryGetValue(digits, out var queue))
         {
-            queue = [];
+            queue = new SizeQueue { Turn = lastTurn };
             queues[digits] = queue;
         }
 
-        return queue.AddLast((write, bytes));
+        write.Place = queue.Writes.AddLast(write);
+        waitingBytes += write.Cost;
+        Count++;
+        return false;
     }
 
     /// <summary>Returns the next write, which is in flight from now on. Call this only if <see cref="HasDue"/>.</summary>
-    public T Take()
+    public PacedWrite Take(TimeSpan now)
     {
-        // The queues take turns. After the queue with the largest writes, begin again with the smallest.
-        lastQueue = queues.Keys.FirstOrDefault(digits => digits > lastQueue, defaultValue: queues.Keys.First());
-        var next = queues[lastQueue].First!;
-        Remove(next);
-        inFlight += next.Value.Bytes;
-        return next.Value.Write;
+        var queue = queues.Values.MinBy(static one => one.Turn)!;
+        var write = (ServesNewestFirst(queue, now) ? queue.Writes.Last : queue.Writes.First)!.Value;
+        lastTurn = queue.Turn;
+        queue.Turn += write.Cost;
+        EndWait(write);
+        Admit(write, now);
+        return write;
     }
 
-    /// <summary>Gives up a write that still waits.</summary>
-    public void Remove(LinkedListNode<(T Write, long Bytes)> place)
+    /// <summary>The client of a waiting write has disconnected.</summary>
+    public void OnAbandoned(TimeSpan now) => abandonedAt = now;
+
+    /// <summary>Call this before <see cref="Remove"/> if the write has gone through the log.</summary>
+    public void OnApplied(PacedWrite write, TimeSpan now)
     {
-        var queue = place.List!;
-        queue.Remove(place);
-        Count--;
-        if (queue.Count == 0)
+        finished += write.Cost;
+        var latency = now - write.AdmittedAt;
+        if (write.WasAlone || latency < loneLatency)
         {
-            queues.Remove(BitOperations.Log2((ulong)place.Value.Bytes));
+            loneLatency = latency;
         }
     }
 
-    /// <summary>A write that was in flight has ended.</summary>
-    public void OnEnded(long bytes, bool wasApplied)
+    /// <summary>A write has ended, while it waited or in flight.</summary>
+    public void Remove(PacedWrite write)
     {
-        if (bytes < MinBytes)
+        if (write.Place is null)
         {
-            return;
+            inFlight -= write.Cost;
         }
-
-        inFlight -= bytes;
-        if (wasApplied)
+        else
         {
-            finished += bytes;
+            EndWait(write);
         }
     }
 
     public void Advance(TimeSpan now)
     {
-        var elapsed = now - intervalBegan;
-        if (elapsed >= Interval)
+        var intervals = (now - intervalBegan) / Interval;
+        if (intervals >= 1)
         {
-            finishedBefore = (long)(finished * (Interval / elapsed));
+            // The window at most halves in each interval, so that one slow sync hardly slows the following writes.
+            finishedBefore = (long)Math.Max(finished / intervals, finishedBefore / Math.Pow(2, intervals));
             finished = 0;
             intervalBegan = now;
         }
+    }
+
+    private static int DigitsOf(PacedWrite write) => BitOperations.Log2((ulong)write.Cost);
+
+    /// <summary>
+    /// If not all waiting writes can be served, the oldest ones are the first to lose their clients. Otherwise the writes keep their order,
+    /// so that none starves.
+    /// </summary>
+    private bool ServesNewestFirst(SizeQueue queue, TimeSpan now)
+    {
+        // After an idle time, the window needs an interval to grow.
+        var isOld = now - queue.Writes.First!.Value.Arrived >= 2 * Interval;
+        return now - abandonedAt < MaxInterval || (isOld && waitingBytes > Window * (maxWait / Interval));
+    }
+
+    private void Admit(PacedWrite write, TimeSpan now)
+    {
+        write.AdmittedAt = now;
+        write.WasAlone = inFlight == 0;
+        inFlight += write.Cost;
+    }
+
+    private void EndWait(PacedWrite write)
+    {
+        var writes = write.Place!.List!;
+        writes.Remove(write.Place);
+        write.Place = null;
+        waitingBytes -= write.Cost;
+        Count--;
+        if (writes.Count == 0)
+        {
+            queues.Remove(DigitsOf(write));
+        }
+    }
+
+    private sealed class SizeQueue
+    {
+        public LinkedList<PacedWrite> Writes { get; } = [];
+
+        /// <summary>Rises with the bytes that the queue gets. The queue with the lowest number is next.</summary>
+        public long Turn { get; set; }
     }
 }

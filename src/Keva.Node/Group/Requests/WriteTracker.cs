@@ -34,10 +34,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     private const int MinPendingLimit = 32_768;
     private const int MinProposedToGather = 8;
 
-    // With this many bytes of large writes in flight, even a group with a slow disk answers a renewal in time.
-    private const long MinPacedBytes = 2 << 20;
-
-    private readonly WritePacer<PendingWrite> pacer = new(Math.Min(MinPacedBytes, options.MaxQueuedBytes / 4));
+    private readonly WritePacer pacer = new(options.MaxWait);
     private readonly long maxPending = Math.Max(MinPendingLimit, options.MaxQueuedBytes / BytesPerWrite);
     private readonly SortedDictionary<ulong, PendingWrite> pending = [];
     private readonly List<PendingWrite> unsent = [];
@@ -73,9 +70,10 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     public WriteOutcome? Add(ClientWrite write, TClient client, TimeSpan now)
     {
         var bytes = write.Command.ContentBytes;
-        if ((QueuedBytes > 0 && QueuedBytes + bytes > options.MaxQueuedBytesFor(bytes)) || pending.Count >= maxPending)
+        var mayWait = Shedding.Concerns(write.Command);
+        if (IsFull(bytes, mayWait))
         {
-            return Failed(KevaError.Busy, "too many bytes of writes are waiting on this node; try again in a moment");
+            return WriteOutcome.Failed(Shedding.Overloaded);
         }
 
         if (MustRedirect(write.Routing) || HasTermEnded(write.OnlyInTerm))
@@ -86,13 +84,14 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         var origin = new ProposalOrigin(options.Session, ++lastSequence);
         var command = InSupportedForm(write.Command);
         var payload = Encode(write, command, origin);
-        var entry = new PendingWrite(bytes, write.Routing, client, now, write.Trace)
+        var entry = new PendingWrite(bytes, mayWait ? bytes + BytesPerWrite : 0, write.Routing, client, now, write.Trace)
         {
             CommandVersion = CommandVersions.Of(command.Kind),
             OnlyInTerm = write.OnlyInTerm,
+            Patience = write.Patience,
         };
         Track(entry, origin, payload);
-        if ((entry.PlaceInPacer = pacer.Add(entry, bytes, now)) is null)
+        if (pacer.Add(entry, now))
         {
             Admit(entry);
         }
@@ -115,7 +114,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
             ReproposeRefused();
         }
 
-        var paced = pending.Values.Where(write => write.PlaceInPacer is not null);
+        var paced = pending.Values.Where(write => write.Place is not null);
         var misplaced = unsent.Concat(awaitingVersion).Concat(paced)
             .Where(write => MustRedirect(write.Routing) || HasTermEnded(write.OnlyInTerm))
             .ToArray();
@@ -243,7 +242,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     /// <summary>
     /// All entries up to <paramref name="last"/> are applied. <paramref name="own"/> contains the results of this node's writes.
     /// </summary>
-    public List<(TClient Client, WriteOutcome Outcome)> OnApplied(EntryId last, IReadOnlyList<ApplyResult> own)
+    public List<(TClient Client, WriteOutcome Outcome)> OnApplied(EntryId last, IReadOnlyList<ApplyResult> own, TimeSpan now)
     {
         var answers = new List<(TClient Client, WriteOutcome Outcome)>(own.Count);
         foreach (var result in own)
@@ -251,6 +250,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
             if (pending.TryGetValue(result.Origin.Sequence, out var write))
             {
                 Invariant.Check(write.ProposedFor is not null, "only what was proposed is applied");
+                pacer.OnApplied(write, now);
                 answers.Add(Finish(
                     write,
                     new WriteOutcome(
@@ -314,12 +314,19 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
                 continue;
             }
 
-            // The last quarter of the timeout remains for the write's way through the log.
-            if (write.PlaceInPacer is not null && !leadership.Leader.IsNone)
+            if (write.Place is not null && write.Patience.Gone.IsCancellationRequested)
             {
-                if (now - write.Arrived >= options.RequestTimeout * 0.75)
+                pacer.OnAbandoned(now);
+                answers.Add(Finish(write, WriteOutcome.Failed(Shedding.Overloaded)));
+                continue;
+            }
+
+            if (write.Place is not null && !leadership.Leader.IsNone)
+            {
+                var waited = now - write.Arrived;
+                if (waited >= options.MaxWait || waited >= write.Patience.MaxWait)
                 {
-                    answers.Add(Finish(write, Failed(KevaError.Busy, "too many large writes are waiting; nothing was written, try again")));
+                    answers.Add(Finish(write, WriteOutcome.Failed(Shedding.Overloaded)));
                 }
 
                 continue;
@@ -385,6 +392,15 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         return payload;
     }
 
+    /// <summary>Writes that must not wait have a reserve, which the other writes cannot use up.</summary>
+    private bool IsFull(long bytes, bool mayWait)
+    {
+        var reserveBytes = mayWait ? 0 : options.MaxQueuedBytes / 16;
+        var reserveCount = mayWait ? 0 : maxPending / 16;
+        return (QueuedBytes > 0 && QueuedBytes + bytes > options.MaxQueuedBytesFor(bytes) + reserveBytes)
+            || pending.Count >= maxPending + reserveCount;
+    }
+
     private bool MustRedirect(WriteRouting routing) =>
         routing == WriteRouting.LeaderOnly && !leadership.Leader.IsNone && !isLeader;
 
@@ -397,8 +413,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         pacer.Advance(now);
         while (pacer.HasDue)
         {
-            var write = pacer.Take();
-            write.PlaceInPacer = null;
+            var write = (PendingWrite)pacer.Take(now);
 
             // Later writes have overtaken this one. After a barrier for one of them, the leader would drop a lower number.
             Untrack(write);
@@ -475,15 +490,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     {
         Untrack(write);
         QueuedBytes -= write.Bytes;
-        if (write.PlaceInPacer is { } place)
-        {
-            pacer.Remove(place);
-        }
-        else
-        {
-            pacer.OnEnded(write.Bytes, wasApplied: outcome.Error is null);
-        }
-
+        pacer.Remove(write);
         return (write.Client, outcome);
     }
 
@@ -513,7 +520,8 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
 
     private static WriteOutcome Failed(KevaError error, string message) => WriteOutcome.Failed(new KevaFailure(error, message));
 
-    private sealed class PendingWrite(long bytes, WriteRouting routing, TClient client, TimeSpan arrived, Activity? trace)
+    private sealed class PendingWrite(long bytes, long cost, WriteRouting routing, TClient client, TimeSpan arrived, Activity? trace)
+        : PacedWrite(cost, arrived)
     {
         public ulong Sequence { get; set; }
 
@@ -525,8 +533,6 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
 
         public TClient Client { get; } = client;
 
-        public TimeSpan Arrived { get; } = arrived;
-
         public Activity? Trace { get; } = trace;
 
         /// <summary>The version of log commands that all members must be able to read before the write is proposed.</summary>
@@ -535,8 +541,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         /// <inheritdoc cref="ClientWrite.OnlyInTerm"/>
         public Term? OnlyInTerm { get; init; }
 
-        /// <summary>Null unless the write waits in the pacer.</summary>
-        public LinkedListNode<(PendingWrite Write, long Bytes)>? PlaceInPacer { get; set; }
+        public Patience Patience { get; init; }
 
         /// <summary>The term for which the write is proposed; null if it is not proposed yet, or was refused.</summary>
         public Term? ProposedFor { get; set; }

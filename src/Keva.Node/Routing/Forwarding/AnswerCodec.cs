@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Keva.Api;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
@@ -22,6 +23,7 @@ internal static class AnswerCodec
             Revision = failure.HasRevision ? failure.Revision : null,
             Used = failure.HasUsed ? failure.Used : null,
             Quota = failure.Quota.Length > 0 ? failure.Quota : null,
+            Reason = failure.IsOverloaded ? ErrorReasons.Overloaded : null,
             Obstacle = failure switch
             {
                 { IsHeld: true } => failure.IsElsewhere ? Obstacle.Held : Obstacle.StillHeld,
@@ -266,6 +268,7 @@ internal static class AnswerCodec
             IsElsewhere = failure.IsWrongGroup,
             IsHeld = failure.IsHeld,
             Quota = failure.Quota ?? "",
+            IsOverloaded = failure.Reason == ErrorReasons.Overloaded,
         };
         if (failure.Limit is { } limit)
         {

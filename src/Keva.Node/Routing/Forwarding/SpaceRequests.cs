@@ -207,6 +207,7 @@ internal static class SpaceRequests
         LeaderOnly = write.Routing == WriteRouting.LeaderOnly,
         Term = write.OnlyInTerm?.Value ?? 0,
         After = write.After,
+        Patience = write.Patience.MaxWait is { } wait ? (uint)Math.Clamp(wait.TotalMilliseconds, 1, uint.MaxValue) : 0,
     };
 
     private static ClientWrite? DecodeClientWrite(Wire.Request wire) => CommandCodec.TryReadCommand(wire.Command.Memory, out var command)
@@ -214,6 +215,7 @@ internal static class SpaceRequests
         {
             OnlyInTerm = wire.Term > 0 ? new Term(wire.Term) : null,
             After = wire.After,
+            Patience = new Patience(wire.Patience > 0 ? TimeSpan.FromMilliseconds(wire.Patience) : null, Gone: default),
 
             // The parser has copied these bytes into an array of their own.
             Encoded = MemoryMarshal.AsMemory(wire.Command.Memory),

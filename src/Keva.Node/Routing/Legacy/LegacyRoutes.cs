@@ -23,7 +23,7 @@ internal sealed record LegacyRoutes(Routes Current) : Routes(Current)
         var groups = new KeyGroups(Directory.Table);
         if (groups.Validate(transaction, request.Atomicity) is not { } refusal)
         {
-            return await Transactions.RunAsync(groups.GroupOf(transaction), transaction, request.Routing, spansGroups: false);
+            return await Transactions.RunAsync(groups.GroupOf(transaction), request, transaction, spansGroups: false);
         }
 
         if (transaction.IsConditionalRead)

@@ -13,7 +13,8 @@ internal sealed class GuardedRanges(IRangeStore store, AccessToken token) : IRan
 {
     public Task<KevaFailure?> OpenAsync() => store.OpenAsync();
 
-    public async Task<RangeOutcome> RunAsync(RangeTransaction transaction, ReadConsistency consistency = ReadConsistency.Linearizable)
+    public async Task<RangeOutcome> RunAsync(
+        RangeTransaction transaction, ReadConsistency consistency = ReadConsistency.Linearizable, Patience patience = default)
     {
         // Check all branches, because only the store can tell whether the conditions hold.
         var refusal = transaction.AllConditions
@@ -22,7 +23,7 @@ internal sealed class GuardedRanges(IRangeStore store, AccessToken token) : IRan
             .FirstOrDefault(failure => failure is not null);
         refusal ??= await AuthorizeAttachAsync(transaction);
         var outcome = refusal is null
-            ? await store.RunAsync(transaction with { Caller = token.Name }, consistency)
+            ? await store.RunAsync(transaction with { Caller = token.Name }, consistency, patience)
             : new RangeOutcome(refusal);
         return outcome.Error is null && OnlyAsksForLease(transaction)
             && Authorize(outcome.Result!.Steps[0].Records, isWrite: false) is { } hidden

@@ -32,7 +32,8 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
         return read is { Error: null, StoreRevision: 0 } ? (await cluster.TransactAsync(CompactionFloor.Creation)).Error : read.Error;
     }
 
-    public Task<RangeOutcome> RunAsync(RangeTransaction transaction, ReadConsistency consistency = ReadConsistency.Linearizable)
+    public Task<RangeOutcome> RunAsync(
+        RangeTransaction transaction, ReadConsistency consistency = ReadConsistency.Linearizable, Patience patience = default)
     {
         if (rules.CheckRanges(transaction) is { } failure)
         {
@@ -41,7 +42,7 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
 
         return transaction.OnlyReads
             ? cluster.ReadAsync(transaction, consistency)
-            : Deletions.ObserveAsync(transaction, WriteAsync(transaction));
+            : Deletions.ObserveAsync(transaction, WriteAsync(transaction, patience));
     }
 
     public async Task<KeyWatch> WatchAsync(KeyInterval keys, long? since, CancellationToken cancellation)
@@ -85,7 +86,7 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
         return new RangeOutcome(record.Error, Revision: CompactionFloor.In(record.Value.Span));
     }
 
-    private async Task<RangeOutcome> WriteAsync(RangeTransaction transaction)
+    private async Task<RangeOutcome> WriteAsync(RangeTransaction transaction, Patience patience)
     {
         if (CommandVersions.Of(transaction.Kind) is > CommandVersions.Ranges and var needed && needed > cluster.View.CommandVersion
             && await upgrade.RaiseAsync(needed) is { } heldBack)
@@ -106,7 +107,7 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
         }
             ? new SetCommand(put.Key, put.Value)
             : transaction;
-        var outcome = await cluster.WriteAsync(new ClientWrite(command, WriteRouting.Forward));
+        var outcome = await cluster.WriteAsync(new ClientWrite(command, WriteRouting.Forward) { Patience = patience });
         return outcome.Error is { } error
             ? new RangeOutcome(error.IsWrongGroup ? RangeRefusals.InSpace : error)
             : RangeRefusals.OutcomeOf(outcome.Transaction?.Ranges ?? PlainPutResult, outcome.Revision);

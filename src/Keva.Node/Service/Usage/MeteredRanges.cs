@@ -12,7 +12,8 @@ internal sealed class MeteredRanges(IRangeStore store, RequestMeter meter) : IRa
 {
     public Task<KevaFailure?> OpenAsync() => store.OpenAsync();
 
-    public Task<RangeOutcome> RunAsync(RangeTransaction transaction, ReadConsistency consistency = ReadConsistency.Linearizable)
+    public Task<RangeOutcome> RunAsync(
+        RangeTransaction transaction, ReadConsistency consistency = ReadConsistency.Linearizable, Patience patience = default)
     {
         foreach (var step in transaction.Then)
         {
@@ -25,7 +26,7 @@ internal sealed class MeteredRanges(IRangeStore store, RequestMeter meter) : IRa
             });
         }
 
-        return store.RunAsync(transaction, consistency);
+        return store.RunAsync(transaction, consistency, meter.Patience);
     }
 
     public Task<KeyWatch> WatchAsync(KeyInterval keys, long? since, CancellationToken cancellation) =>

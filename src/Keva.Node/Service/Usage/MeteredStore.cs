@@ -32,7 +32,7 @@ internal sealed class MeteredStore(IKeyStore store, RequestMeter meter) : IKeySt
                 break;
         }
 
-        return store.WriteAsync(request);
+        return store.WriteAsync(request with { Patience = meter.Patience });
     }
 
     public Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable)

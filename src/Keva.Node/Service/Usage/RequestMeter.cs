@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using Keva.Node.Base.Text;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Platform.Security;
 using Keva.Node.Platform.Usage;
@@ -25,6 +26,9 @@ internal sealed class RequestMeter
     }
 
     public Caller Caller { get; private set; }
+
+    /// <summary>The writes of the present request get this patience.</summary>
+    public Patience Patience { get; set; }
 
     /// <summary>Whether <see cref="OnKey"/> should get all keys of a transaction, and not only the first one.</summary>
     public bool WantsAllKeys => usage.HotKeys is not null;

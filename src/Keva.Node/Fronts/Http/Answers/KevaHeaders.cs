@@ -18,6 +18,9 @@ public static class KevaHeaders
     /// <summary>In a request: the id of the cluster that the client means. Any other cluster refuses the request.</summary>
     internal const string ExpectedCluster = "Keva-Expected-Cluster";
 
+    /// <summary>In a request: how long the client waits for the answer to a write.</summary>
+    internal const string Timeout = "Keva-Timeout";
+
     /// <summary>A watch asks for frequent signs of life, and the answer confirms them.</summary>
     internal const string Heartbeat = "Keva-Heartbeat";
 

@@ -175,6 +175,7 @@ public sealed class HttpExchange
             (connection = features.Get<UserConnection>())?.OnRequest();
         }
 
+        meter.Patience = default;
         request = features.GetRequiredFeature<IHttpRequestFeature>();
         trace = KevaActivity.HasListeners ? RequestTrace.Begin(request.Method, request.Headers) : null;
         response = features.GetRequiredFeature<IHttpResponseFeature>();
@@ -201,6 +202,8 @@ public sealed class HttpExchange
 
         Secret = secret;
     }
+
+    internal void SetPatience(Patience patience) => meter.Patience = patience;
 
     /// <inheritdoc cref="UserConnection.AssignTo"/>
     internal KevaFailure? AssignConnection() =>

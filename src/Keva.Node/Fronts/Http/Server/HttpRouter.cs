@@ -211,14 +211,15 @@ internal sealed class HttpRouter
 
     private ValueTask ServeAsync(HttpExchange exchange, HttpRoute? route, bool isKey)
     {
-        var failure = exchange.ApplyPlusParameter();
+        var mayWrite = exchange.Method != "GET" && (isKey || route is { Access: RouteAccess.Keys });
+        var failure = exchange.ApplyPlusParameter() ?? (mayWrite ? TimeoutHeader.Apply(exchange) : null);
         if (failure is not null)
         {
             BodyReader.LeaveUnread(exchange);
             return exchange.SendErrorAsync(failure);
         }
 
-        if (exchange.Method != "GET" && (isKey || route is { Access: RouteAccess.Keys }))
+        if (mayWrite)
         {
             IdempotencyKeys.ForgetAnswered(exchange);
             if (exchange.RequestHeaders.ContainsKey(KevaHeaders.IdempotencyKey) || exchange.RequestHeaders.ContainsKey(KevaHeaders.Batch))

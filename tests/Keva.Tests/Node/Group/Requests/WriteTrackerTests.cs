@@ -47,20 +47,21 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
-    public void A_small_write_overtakes_waiting_large_ones_and_the_numbers_still_rise()
+    public void A_renewal_overtakes_waiting_writes_and_the_numbers_still_rise()
     {
         var roomy = new WriteTracker<string>(new GatewayOptions(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(3), 64 << 20, Session));
         roomy.OnLeadership(new Leadership(new Term(1), Leader), true);
-        Array.ForEach(["first", "second", "third"], client => roomy.Add(Set(size: 1 << 20), client, Start));
-        roomy.Add(Set(), "renewal", Start);
+        Array.ForEach(["first", "second"], client => roomy.Add(Set(size: 1 << 20), client, Start));
+        roomy.OnCommandVersion(CommandVersions.Latest);
+        roomy.Add(new ClientWrite(Transaction.Of(TransactionStep.Touch("k"u8.ToArray(), 1000)), WriteRouting.Forward), "renewal", Start);
 
         var early = roomy.TakeProposals(Start)!.Value.Proposals.Select(proposal => proposal.Id.Sequence).ToArray();
-        var answered = roomy.OnApplied(At(10, 1), [.. early.Select(number => Applied(number))]).Select(answer => answer.Client);
+        var answered = roomy.OnApplied(At(10, 1), [.. early.Select(number => Applied(number))], Start).Select(one => one.Client);
         var late = Assert.Single(roomy.TakeProposals(Start)!.Value.Proposals);
 
-        Assert.Equal(["first", "second", "renewal"], answered);
+        Assert.Equal(["first", "renewal"], answered);
         Assert.InRange(late.Id.Sequence, early.Max() + 1, ulong.MaxValue);
-        Assert.Equal("third", Assert.Single(roomy.OnApplied(At(11, 1), [Applied(late.Id.Sequence)])).Client);
+        Assert.Equal("second", Assert.Single(roomy.OnApplied(At(11, 1), [Applied(late.Id.Sequence)], Start)).Client);
     }
 
     [Fact]
@@ -70,7 +71,7 @@ public sealed class WriteTrackerTests
         Assert.Null(tracker.Add(Set(), "alice", Start));
 
         var (term, proposals) = tracker.TakeProposals(Start)!.Value;
-        var (client, outcome) = Assert.Single(tracker.OnApplied(At(10, 1), [Applied(1, revision: 9)]));
+        var (client, outcome) = Assert.Single(tracker.OnApplied(At(10, 1), [Applied(1, revision: 9)], Start));
 
         Assert.Equal(new Term(1), term);
         Assert.Equal(Id(1), Assert.Single(proposals).Id);
@@ -152,7 +153,7 @@ public sealed class WriteTrackerTests
         Lead(OtherLeader, 2);
         Assert.Null(tracker.TakeProposals(Start));
 
-        Assert.Empty(tracker.OnApplied(At(10, 2), []));
+        Assert.Empty(tracker.OnApplied(At(10, 2), [], Start));
 
         var (term, proposals) = tracker.TakeProposals(Start)!.Value;
         Assert.Equal(new Term(2), term);
@@ -167,7 +168,7 @@ public sealed class WriteTrackerTests
         tracker.TakeProposals(Start);
         Lead(OtherLeader, 2);
 
-        Assert.Single(tracker.OnApplied(At(10, 2), [Applied(1)]));
+        Assert.Single(tracker.OnApplied(At(10, 2), [Applied(1)], Start));
         Assert.Null(tracker.TakeProposals(Start));
     }
 
@@ -178,14 +179,14 @@ public sealed class WriteTrackerTests
         tracker.Add(Set(), "alice", Start);
         tracker.TakeProposals(Start);
         Lead(OtherLeader, 2);
-        tracker.OnApplied(At(10, 2), []);
+        tracker.OnApplied(At(10, 2), [], Start);
         tracker.TakeProposals(Start);
 
         tracker.OnRefused(new Term(1), [Id(1)], ProposalRefusal.NotLeader);
         tracker.OnTick(Start + TimeSpan.FromSeconds(1));
 
         Assert.Null(tracker.TakeProposals(Start));
-        Assert.Single(tracker.OnApplied(At(11, 2), [Applied(1)]));
+        Assert.Single(tracker.OnApplied(At(11, 2), [Applied(1)], Start));
     }
 
     [Fact]
@@ -239,16 +240,16 @@ public sealed class WriteTrackerTests
         tracker.TakeProposals(Start);
 
         Assert.Empty(tracker.OnBarrierSet(new BarrierSet(new Term(1), Id(2), new LogIndex(10))));
-        Assert.Empty(tracker.OnApplied(At(9, 1), []));
+        Assert.Empty(tracker.OnApplied(At(9, 1), [], Start));
         Assert.Null(tracker.TakeProposals(Start));
-        Assert.Equal("slow", Assert.Single(tracker.OnApplied(At(10, 1), [Applied(2)])).Client);
+        Assert.Equal("slow", Assert.Single(tracker.OnApplied(At(10, 1), [Applied(2)], Start)).Client);
 
         var again = Assert.Single(tracker.TakeProposals(Start)!.Value.Proposals);
         Assert.Equal(Id(4), again.Id);
         Assert.True(CommandCodec.TryReadEnvelope(again.Payload, out var envelope));
         Assert.Equal(new ProposalOrigin(Session, 4), envelope.Origin);
         Assert.Empty(tracker.OnRefused(new Term(1), [Id(1)], ProposalRefusal.Busy));
-        Assert.Equal(["lost", "later"], tracker.OnApplied(At(12, 1), [Applied(4), Applied(3)]).Select(answer => answer.Client));
+        Assert.Equal(["lost", "later"], tracker.OnApplied(At(12, 1), [Applied(4), Applied(3)], Start).Select(answer => answer.Client));
     }
 
     [Fact]
@@ -259,10 +260,10 @@ public sealed class WriteTrackerTests
         tracker.TakeProposals(Start);
 
         tracker.OnBarrierSet(new BarrierSet(new Term(1), new ProposalId(Session + 1, 29), new LogIndex(5)));
-        tracker.OnApplied(At(5, 1), []);
+        tracker.OnApplied(At(5, 1), [], Start);
 
         Assert.Null(tracker.TakeProposals(Start));
-        Assert.Equal("alice", Assert.Single(tracker.OnApplied(At(6, 1), [Applied(1)])).Client);
+        Assert.Equal("alice", Assert.Single(tracker.OnApplied(At(6, 1), [Applied(1)], Start)).Client);
     }
 
     [Fact]
@@ -272,7 +273,7 @@ public sealed class WriteTrackerTests
         tracker.Add(Set(), "alice", Start);
         tracker.TakeProposals(Start);
         Lead(OtherLeader, 2);
-        tracker.OnApplied(At(10, 2), []);
+        tracker.OnApplied(At(10, 2), [], Start);
         tracker.TakeProposals(Start);
 
         tracker.OnBarrierSet(new BarrierSet(new Term(1), Id(1), new LogIndex(5)));
@@ -410,7 +411,7 @@ public sealed class WriteTrackerTests
 
         Assert.Equal("waiting", Assert.Single(tracker.OnClosing()).Client);
         Assert.False(tracker.IsEmpty);
-        Assert.Single(tracker.OnApplied(At(10, 1), [Applied(1)]));
+        Assert.Single(tracker.OnApplied(At(10, 1), [Applied(1)], Start));
         Assert.True(tracker.IsEmpty);
     }
 }

@@ -1,0 +1,93 @@
+namespace Keva.Client.Requests;
+
+/// <summary>
+/// Tells an overload from a burst or an outage, by how a queue of requests has moved lately. Only in an overload are requests served, while
+/// more and more of them wait. Only one thread at a time may use this class.
+/// </summary>
+internal sealed class Backlog(TimeSpan began)
+{
+    /// <summary>In an overload, a request waits at most this share of its timeout.</summary>
+    public const double MaxWaitShare = 1.0 / 3;
+
+    // The queue must grow by this factor in two intervals in a row.
+    private const double MinGrowth = 1.1;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private TimeSpan intervalBegan = began;
+    private Counts present;
+    private Counts last;
+    private Counts beforeLast;
+    private TimeSpan? overloadedAt;
+
+    /// <summary>Whether the cluster has served requests lately. If not, the queue waits for the end of an outage.</summary>
+    public bool IsMoving => present.Served + last.Served > 0;
+
+    public void OnQueued() => present.Queued++;
+
+    public void OnEnded(RequestEnd end)
+    {
+        present.Ended++;
+        present.Served += end == RequestEnd.Served ? 1 : 0;
+        present.Abandoned += end == RequestEnd.Abandoned ? 1 : 0;
+    }
+
+    public void Advance(TimeSpan now)
+    {
+        var elapsed = now - intervalBegan;
+        if (elapsed < Interval)
+        {
+            return;
+        }
+
+        // After a whole interval without an event, the counts say nothing about the present.
+        var isRecent = elapsed < 2 * Interval;
+        beforeLast = last;
+        last = isRecent ? present : default;
+        present = default;
+        intervalBegan = now;
+    }
+
+    /// <summary>Whether requests that have waited for their share of the timeout should fail now.</summary>
+    public bool IsOverloaded(int waiting, TimeSpan timeout, TimeSpan now)
+    {
+        var isOverloaded = last.HasGrown && beforeLast.HasGrown && IsTooLong(waiting, timeout);
+        if (isOverloaded)
+        {
+            overloadedAt = now;
+        }
+
+        return isOverloaded;
+    }
+
+    /// <summary>
+    /// If not all requests can be served, the newest ones have the most time left. Otherwise the oldest one is next, so that none starves.
+    /// </summary>
+    public bool ServesNewestFirst(int waiting, TimeSpan timeout, TimeSpan now)
+    {
+        var callersGiveUp = 2 * (present.Abandoned + last.Abandoned) > present.Served + last.Served;
+        return callersGiveUp || (now - overloadedAt < timeout && IsTooLong(waiting, timeout));
+    }
+
+    private bool IsTooLong(int waiting, TimeSpan timeout) => waiting > last.Served * (MaxWaitShare * timeout / Interval);
+
+    private record struct Counts(int Queued, int Ended, int Served, int Abandoned)
+    {
+        public readonly bool HasGrown => Served > 0 && Queued > MinGrowth * Ended;
+    }
+}
+
+/// <summary>What a request's end says about the load.</summary>
+internal enum RequestEnd
+{
+    /// <summary>Nothing, for example because the node has failed.</summary>
+    Other,
+
+    Served,
+
+    /// <summary>The cluster takes fewer such requests than the client sends.</summary>
+    Refused,
+
+    /// <summary>The caller, or most callers of a batch, have cancelled.</summary>
+    Abandoned,
+}

@@ -1,0 +1,63 @@
+using System.Net;
+using System.Threading.Channels;
+using Keva.Client;
+using Keva.Client.Requests;
+
+namespace Keva.Tests.Client;
+
+public sealed class OverloadedClientTests
+{
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
+
+    private readonly Channel<HttpRequestMessage> requests = Channel.CreateUnbounded<HttpRequestMessage>();
+
+    [Fact]
+    public async Task A_write_that_is_refused_in_an_overload_is_repeated_at_the_same_node_and_names_its_time()
+    {
+        using var handler = new FakeNodeHandler((request, _) =>
+        {
+            requests.Writer.TryWrite(request);
+            return Task.FromResult(requests.Reader.Count < 3 ? Overloaded() : FakeNodeHandler.Json("""{"revision":7}"""));
+        });
+        await using var client = handler.CreateClient("http://host1:3800,http://host2:3800");
+
+        Assert.Equal(7, await client.SetAsync("key", "value"));
+
+        requests.Writer.Complete();
+        var sent = await requests.Reader.ReadAllAsync().ToListAsync();
+        Assert.Equal(Enumerable.Repeat("host1 3000ms", 3), sent.Select(one => $"{one.RequestUri!.Host} {Header(one, "Keva-Timeout")}"));
+    }
+
+    [Fact]
+    public async Task The_record_of_a_cancelled_write_is_reported_once_the_write_has_ended()
+    {
+        var clock = new ManualTime();
+        using var handler = new FakeNodeHandler(async (request, cancellation) =>
+        {
+            requests.Writer.TryWrite(request);
+            await Task.Delay(request.Method == HttpMethod.Put ? Timeout.InfiniteTimeSpan : TimeSpan.Zero, cancellation);
+            return FakeNodeHandler.Json("{}");
+        });
+        await using var client = handler.CreateClient(clock: clock);
+        using var cancel = new CancellationTokenSource();
+        var set = client.SetAsync("key", "value", ttl: null, cancel.Token);
+        var write = await requests.Reader.ReadAsync().AsTask().WaitAsync(Deadline);
+
+        await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => set);
+        Assert.Equal(0, requests.Reader.Count);
+        clock.Advance(CancelledWrites.Interval);
+
+        var report = await requests.Reader.ReadAsync().AsTask().WaitAsync(Deadline);
+        Assert.Equal(Header(write, "Idempotency-Key"), Header(report, "Idempotency-Answered"));
+    }
+
+    private static string Header(HttpRequestMessage request, string name) => request.Headers.NonValidated[name].ToString();
+
+    private static HttpResponseMessage Overloaded()
+    {
+        var refusal = FakeNodeHandler.Refusal(HttpStatusCode.TooManyRequests, "busy");
+        refusal.Content = new StringContent("""{"error":"refused","code":"busy","reason":"overloaded"}""");
+        return refusal;
+    }
+}

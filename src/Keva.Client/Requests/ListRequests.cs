@@ -8,8 +8,6 @@ namespace Keva.Client.Requests;
 /// <summary>Reads pages of keys.</summary>
 internal static class ListRequests
 {
-    private static readonly TimeSpan RenewalInterval = TimeSpan.FromMinutes(1);
-
     public static async Task<KevaPage> ReadAsync(Requester requester, KevaRange range, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(range);
@@ -30,24 +28,17 @@ internal static class ListRequests
         Requester requester, string prefix, [EnumeratorCancellation] CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        var range = new KevaRange { Prefix = prefix, WithValues = true, KeepsMoment = true };
-        do
+        var all = new KevaRange { Prefix = prefix, WithValues = true };
+        var pages = new MomentPages((range, end) => ReadAsync(requester, range, end), requester.Clock, all);
+        while (pages.HasMore)
         {
-            var page = await ReadAsync(requester, range, cancellation).ConfigureAwait(false);
-            range = range.NextRange(page);
-            var renewedAt = requester.Clock.GetTimestamp();
-            foreach (var key in page.Keys)
+            foreach (var key in await pages.ReadNextAsync(cancellation).ConfigureAwait(false))
             {
                 var lifetime = ReportedLifetime.InSeconds(key.TimeToLive, requester.CommandVersion);
                 yield return new KevaEntry(key.Key, key.Value, key.Revision) { Lifetime = lifetime };
-                if (page is { IsKept: true, Next: not null } && requester.Clock.GetElapsedTime(renewedAt) >= RenewalInterval)
-                {
-                    await RenewAsync(requester, range, cancellation).ConfigureAwait(false);
-                    renewedAt = requester.Clock.GetTimestamp();
-                }
+                await pages.RenewIfDueAsync(cancellation).ConfigureAwait(false);
             }
         }
-        while (range.After is not null);
     }
 
     /// <summary>
@@ -72,19 +63,6 @@ internal static class ListRequests
             while (range.After is not null);
 
             return entries;
-        }
-    }
-
-    /// <summary>A slow consumer may need longer for one page than the cluster keeps a moment. Any page renews the moment.</summary>
-    private static async Task RenewAsync(Requester requester, KevaRange next, CancellationToken cancellation)
-    {
-        try
-        {
-            await ReadAsync(requester, next with { Limit = 1, WithValues = false }, cancellation).ConfigureAwait(false);
-        }
-        catch (KevaException)
-        {
-            // The keys of this page are here already. If the failure lasts, the next page reports it.
         }
     }
 

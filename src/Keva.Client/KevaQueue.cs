@@ -97,7 +97,11 @@ public sealed class KevaQueue<T>
         return new KevaQueueCounts(counts.Ready, counts.Running, counts.Delayed, counts.Dead);
     }
 
-    /// <summary>Lists the jobs in one state, page by page.</summary>
+    /// <summary>
+    /// Lists the jobs in one state, each once. Ready, running and delayed jobs appear as they were when the list began. Dead letters appear
+    /// as they are when the list reaches them.
+    /// </summary>
+    /// <exception cref="KevaException"><c>compacted</c>: the cluster could not keep the list's moment. Begin the list again.</exception>
     public IAsyncEnumerable<KevaJobInfo> ListAsync(KevaJobState state, CancellationToken cancellationToken = default) =>
         operations.ListAsync(state, cancellationToken);
 

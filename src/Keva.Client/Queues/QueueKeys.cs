@@ -58,7 +58,14 @@ internal sealed class QueueKeys
     public string DelayedKey(string id, int attempts, long due) =>
         string.Create(CultureInfo.InvariantCulture, $"{Delayed}{due:D13}-{attempts}-{id}");
 
-    /// <summary>Parses a key under <see cref="Jobs"/> or <see cref="Delayed"/>. Returns null if the key breaks the layout.</summary>
+    /// <summary>Sorts after the keys of all delayed jobs that are due, and before the keys of the other delayed jobs.</summary>
+    public string EndOfDue(DateTimeOffset now) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Delayed}{now.ToUnixTimeMilliseconds() + 1:D13}");
+
+    /// <summary>Returns the id of the claimed job; null if the key is no claim.</summary>
+    public string? ParseClaim(KevaKey key) => key.Key.StartsWith(Claims, StringComparison.Ordinal) ? key.Key[Claims.Length..] : null;
+
+    /// <summary>Returns null if the key is neither under <see cref="Jobs"/> nor <see cref="Delayed"/>, or breaks the layout.</summary>
     public ListedJob? Parse(KevaKey key)
     {
         var job = key.Key.StartsWith(Jobs, StringComparison.Ordinal) ? new ListedJob(key, key.Key[Jobs.Length..]) : ParseDelayed(key);
@@ -71,7 +78,8 @@ internal sealed class QueueKeys
     private static bool IsId(string id) => Encoding.UTF8.GetByteCount(id) is > 0 and <= MaxIdBytes && !id.Any(char.IsControl);
 
     private ListedJob? ParseDelayed(KevaKey key) =>
-        key.Key[Delayed.Length..].Split('-', 3) is [{ Length: DueDigits } time, { Length: < 10 } count, var id]
+        key.Key.StartsWith(Delayed, StringComparison.Ordinal)
+        && key.Key[Delayed.Length..].Split('-', 3) is [{ Length: DueDigits } time, { Length: < 10 } count, var id]
         && long.TryParse(time, NumberStyles.None, CultureInfo.InvariantCulture, out var due)
         && int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out var attempts)
             ? new ListedJob(key, id) { Due = DateTimeOffset.FromUnixTimeMilliseconds(due), EarlierAttempts = attempts, SortKey = time }

@@ -33,6 +33,7 @@ internal sealed class QueueOperations(IKevaClient client, QueueKeys keys, TimePr
         _ => throw new ArgumentOutOfRangeException(nameof(state)),
     };
 
+    /// <summary>A dead letter keeps its key, so pages of different moments show it once.</summary>
     public async IAsyncEnumerable<KevaJobInfo> ListDeadLettersAsync(
         bool withValues, [EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -128,7 +129,8 @@ internal sealed class QueueOperations(IKevaClient client, QueueKeys keys, TimePr
         }
 
         // A job leaves its first key only for a retry. But if the id has no due time, that first key may be anywhere.
-        var candidates = JobsAsync(keys.Delayed, withValues: false, cancellation)
+        var candidates = PagesAsync(keys.Delayed, new KevaRange().Limit, withValues: false, cancellation)
+            .SelectMany(page => page.Select(keys.Parse).OfType<ListedJob>())
             .TakeWhile(job => due is null || job.Due <= clock.GetUtcNow() + RetryHorizon);
         await foreach (var job in candidates.ConfigureAwait(false))
         {
@@ -141,28 +143,56 @@ internal sealed class QueueOperations(IKevaClient client, QueueKeys keys, TimePr
         return null;
     }
 
+    /// <summary>
+    /// Jobs move between keys, so all pages must show one moment, and a moment belongs to one prefix. The folders of a queue sort in the
+    /// order claims, dead, delayed, errors, jobs. So one list of the whole queue has all claims before its first job.
+    /// </summary>
     private async IAsyncEnumerable<KevaJobInfo> ListLiveJobsAsync(
         KevaJobState state, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var now = clock.GetUtcNow();
-        var claims = await ListRequests.ReadAllAsync(client, keys.Claims, cancellation).ConfigureAwait(false);
-        var claimed = claims.Select(claim => claim.Key[keys.Claims.Length..]).ToHashSet(StringComparer.Ordinal);
-        var delayed = JobsAsync(keys.Delayed, withValues: true, cancellation);
-        var due = delayed.TakeWhile(job => job.Due <= now).Concat(JobsAsync(keys.Jobs, withValues: true, cancellation));
-        var jobs = state switch
+        var endOfDue = keys.EndOfDue(now);
+        var range = state == KevaJobState.Delayed
+            ? new KevaRange { Prefix = keys.Delayed, After = endOfDue }
+            : new KevaRange { Prefix = keys.Prefix };
+        var pages = new MomentPages(client.ListPageAsync, clock, range with { WithValues = true });
+        var claimed = new HashSet<string>(StringComparer.Ordinal);
+        while (pages.HasMore)
         {
-            KevaJobState.Delayed => delayed.Where(job => job.Due > now),
-            KevaJobState.Running => due.Where(job => claimed.Contains(job.Id)).Take(claimed.Count),
-            _ => due.Where(job => !claimed.Contains(job.Id)),
-        };
-        await foreach (var job in jobs.ConfigureAwait(false))
-        {
-            yield return new KevaJobInfo(job.Id, job.Stored.Value) { Due = job.Due == default ? null : job.Due };
+            var page = await pages.ReadNextAsync(cancellation).ConfigureAwait(false);
+            claimed.UnionWith(page.Select(keys.ParseClaim).OfType<string>());
+            foreach (var job in page.Select(keys.Parse).OfType<ListedJob>())
+            {
+                if (state == KevaJobState.Running && claimed.Count == 0)
+                {
+                    yield break;
+                }
+
+                var isClaimed = claimed.Remove(job.Id);
+                if (StateOf(job, isClaimed, now) == state)
+                {
+                    yield return new KevaJobInfo(job.Id, job.Stored.Value) { Due = job.Due == default ? null : job.Due };
+                    await pages.RenewIfDueAsync(cancellation).ConfigureAwait(false);
+                }
+            }
+
+            if (state != KevaJobState.Delayed)
+            {
+                pages.Skip(from: keys.Dead, to: keys.Delayed);
+                pages.Skip(from: endOfDue, to: keys.Jobs);
+            }
         }
     }
 
-    private IAsyncEnumerable<ListedJob> JobsAsync(string folder, bool withValues, CancellationToken cancellation) =>
-        PagesAsync(folder, new KevaRange().Limit, withValues, cancellation).SelectMany(page => page.Select(keys.Parse).OfType<ListedJob>());
+    private static KevaJobState StateOf(ListedJob job, bool isClaimed, DateTimeOffset now)
+    {
+        if (job.Due > now)
+        {
+            return KevaJobState.Delayed;
+        }
+
+        return isClaimed ? KevaJobState.Running : KevaJobState.Ready;
+    }
 
     /// <summary>Leaves out empty pages.</summary>
     private async IAsyncEnumerable<IReadOnlyList<KevaKey>> PagesAsync(

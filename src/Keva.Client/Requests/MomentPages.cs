@@ -22,6 +22,15 @@ internal sealed class MomentPages(Func<KevaRange, CancellationToken, Task<KevaPa
         return page.Keys;
     }
 
+    /// <summary>If the last page has ended between the two texts, the next page begins after <paramref name="to"/>.</summary>
+    public void Skip(string from, string to)
+    {
+        if (string.CompareOrdinal(next.After, from) >= 0 && string.CompareOrdinal(next.After, to) < 0)
+        {
+            next = next with { After = to, AfterBytes = null };
+        }
+    }
+
     /// <summary>Call this after each key: a slow consumer may need longer for one page than the cluster keeps a moment.</summary>
     public Task RenewIfDueAsync(CancellationToken cancellation) =>
         isKept && HasMore && clock.GetElapsedTime(renewedAt) >= RenewalInterval ? RenewAsync(cancellation) : Task.CompletedTask;

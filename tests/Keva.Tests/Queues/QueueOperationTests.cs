@@ -62,6 +62,65 @@ public sealed class QueueOperationTests(InProcessNode shared) : IClassFixture<In
         async Task<string[]> IdsAsync(KevaJobState state) => await Queue.ListAsync(state).Select(job => job.Id).ToArrayAsync();
     }
 
+    [Theory]
+    [InlineData(KevaJobState.Ready)]
+    [InlineData(KevaJobState.Delayed)]
+    public async Task A_list_shows_each_job_once_although_jobs_move_between_its_pages(KevaJobState state)
+    {
+        var due = state == KevaJobState.Ready ? 1 : DateTimeOffset.UtcNow.AddDays(1).ToUnixTimeMilliseconds();
+        var ids = await FillAsync(id => Queue.Keys.DelayedKey(id, attempts: 1, due + 1));
+        var listed = new List<string>();
+
+        await foreach (var job in Queue.ListAsync(state))
+        {
+            listed.Add(job.Id);
+            if (listed.Count == 1)
+            {
+                await MoveAsync(Queue.Keys.DelayedKey(ids[0], attempts: 1, due + 1), Queue.Keys.DelayedKey(ids[0], attempts: 2, due + 2));
+                await MoveAsync(Queue.Keys.DelayedKey(ids[^1], attempts: 1, due + 1), Queue.Keys.DelayedKey(ids[^1], attempts: 1, due));
+            }
+        }
+
+        Assert.Equal(ids, listed);
+    }
+
+    [Fact]
+    public async Task A_list_shows_a_ready_job_that_moves_to_a_folder_which_the_list_has_passed()
+    {
+        var early = await FillAsync(id => Queue.Keys.DelayedKey(id, attempts: 1, due: 2));
+        var moving = await Queue.AddAsync("job");
+        var listed = new List<string>();
+
+        await foreach (var job in Queue.ListAsync(KevaJobState.Ready))
+        {
+            listed.Add(job.Id);
+            if (listed.Count == 1)
+            {
+                await MoveAsync(Queue.Keys.Jobs + moving, Queue.Keys.DelayedKey(moving, attempts: 0, due: 1));
+            }
+        }
+
+        Assert.Equal([.. early, moving], listed);
+    }
+
+    [Fact]
+    public async Task A_list_reads_at_most_one_page_of_the_jobs_in_each_other_state()
+    {
+        var tomorrow = DateTimeOffset.UtcNow.AddDays(1).ToUnixTimeMilliseconds();
+        await FillAsync(id => Queue.Keys.Dead + id);
+        await FillAsync(id => Queue.Keys.DelayedKey("later" + id, attempts: 0, tomorrow));
+        await FillAsync(id => Queue.Keys.Errors + id);
+        var ids = await FillAsync(id => Queue.Keys.Jobs + id);
+        await keva.SetAsync(Queue.Keys.Claims + ids[1], "worker");
+        using var counter = new RequestCounter();
+        await using var counted = new KevaClient(new KevaClientOptions { Addresses = shared.Node.Address, Handler = counter });
+        var queue = new KevaQueue<string>(counted, name);
+
+        Assert.Equal(ids[1], (await queue.ListAsync(KevaJobState.Running).SingleAsync()).Id);
+        Assert.Equal(3, counter.Paths.Count(path => path == "/v1/storage/keys"));
+        Assert.Equal(ids.Where(id => id != ids[1]), await queue.ListAsync(KevaJobState.Ready).Select(job => job.Id).ToArrayAsync());
+    }
+
     [Fact]
     public async Task Deleting_a_delayed_job_needs_no_list_and_a_missing_job_only_the_list_of_the_next_retries()
     {
@@ -237,6 +296,19 @@ public sealed class QueueOperationTests(InProcessNode shared) : IClassFixture<In
 
         Assert.Equal(["get"], spans.Where(operation => operation.Length > 0));
     }
+
+    /// <summary>Writes more than two pages of keys, and returns their ids in order.</summary>
+    private async Task<string[]> FillAsync(Func<string, string> keyOf)
+    {
+        var count = (2 * new KevaRange().Limit) + 1;
+        string[] ids = [.. Enumerable.Range(0, count).Select(number => FormattableString.Invariant($"{number:D4}"))];
+        await Task.WhenAll(
+            ids.Chunk(128).Select(chunk => keva.TransactAsync(new() { Then = [.. chunk.Select(id => KevaCommand.Set(keyOf(id), "1"))] })));
+        return ids;
+    }
+
+    private Task<KevaTransactionResult> MoveAsync(string from, string to) =>
+        keva.TransactAsync(new() { Then = [KevaCommand.Delete(from), KevaCommand.Set(to, "1")] });
 
     private sealed class GatedHandler : IKevaJobHandler<string>
     {

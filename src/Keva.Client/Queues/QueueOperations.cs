@@ -132,9 +132,10 @@ internal sealed class QueueOperations(IKevaClient client, QueueKeys keys, TimePr
         var candidates = PagesAsync(keys.Delayed, new KevaRange().Limit, withValues: false, cancellation)
             .SelectMany(page => page.Select(keys.Parse).OfType<ListedJob>())
             .TakeWhile(job => due is null || job.Due <= clock.GetUtcNow() + RetryHorizon);
-        await foreach (var job in candidates.ConfigureAwait(false))
+        while (await candidates.FirstOrDefaultAsync(job => job.Id == id, cancellation).ConfigureAwait(false) is { } listed)
         {
-            if (job.Id == id && await client.GetAsync(job.Stored.Key, cancellation).ConfigureAwait(false) is { } entry)
+            // If the key is gone, a worker may have moved the job to its next attempt, which only a new list shows.
+            if (await client.GetAsync(listed.Stored.Key, cancellation).ConfigureAwait(false) is { } entry)
             {
                 return entry;
             }

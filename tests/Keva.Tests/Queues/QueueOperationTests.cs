@@ -157,6 +157,19 @@ public sealed class QueueOperationTests(InProcessNode shared) : IClassFixture<In
     }
 
     [Fact]
+    public async Task A_job_is_deleted_even_if_it_moves_to_its_next_attempt_just_after_it_was_found()
+    {
+        var found = Queue.Keys.DelayedKey("moving", attempts: 1, due: 1);
+        await keva.SetAsync(found, "1");
+        using var mover = new AfterFirstList(() => MoveAsync(found, Queue.Keys.DelayedKey("moving", attempts: 2, due: 2)));
+        await using var client = new KevaClient(new KevaClientOptions { Addresses = shared.Node.Address, Handler = mover });
+
+        Assert.True(await new KevaQueue<string>(client, name).DeleteAsync("moving"));
+
+        Assert.Empty(await keva.ListAsync($"queue/{name}/").ToArrayAsync());
+    }
+
+    [Fact]
     public async Task With_six_workers_a_lone_job_costs_at_most_ten_requests()
     {
         const int Workers = 6;
@@ -320,6 +333,22 @@ public sealed class QueueOperationTests(InProcessNode shared) : IClassFixture<In
         {
             Begun.SetResult();
             return MayEnd.Task.WaitAsync(cancellationToken);
+        }
+    }
+
+    private sealed class AfterFirstList(Func<Task> action) : DelegatingHandler(new SocketsHttpHandler { UseProxy = false })
+    {
+        private int lists;
+
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            var response = await base.SendAsync(request, cancellationToken);
+            if (request.RequestUri!.AbsolutePath == "/v1/storage/keys" && Interlocked.Increment(ref lists) == 1)
+            {
+                await action();
+            }
+
+            return response;
         }
     }
 

@@ -32,7 +32,10 @@ public static class KevaQueueServices
         return AddQueue(services, name, client => new KevaQueue<T>(client, name, typeInfo));
     }
 
-    /// <summary>Adds the queue, and a hosted service that runs its jobs. Each job gets its handler from a new scope.</summary>
+    /// <summary>
+    /// Adds the queue, and a hosted service that runs its jobs. Each job gets its handler from a new scope. If the queue has workers for
+    /// different types of jobs, the application does not start.
+    /// </summary>
     [RequiresUnreferencedCode(KevaJsonExtensions.NeedsReflection)]
     [RequiresDynamicCode(KevaJsonExtensions.NeedsReflection)]
     public static IServiceCollection AddKevaWorker<T, [DynamicallyAccessedMembers(Constructors)] THandler>(
@@ -94,8 +97,28 @@ public static class KevaQueueServices
         where THandler : class, IKevaJobHandler<T>
     {
         services.TryAddScoped<THandler>();
+        services.AddSingleton(provider => new WorkedQueue(provider.GetRequiredKeyedService<KevaQueue<T>>(name).Client, name, typeof(T)));
 
         // AddHostedService would ignore a second worker of the same types.
-        return services.AddSingleton<IHostedService>(provider => new HostedWorker<T, THandler>(provider, name, options ?? new()));
+        return services.AddSingleton<IHostedService>(provider =>
+        {
+            RefuseOtherJobTypes<T>(provider, name);
+            return new HostedWorker<T, THandler>(provider, name, options ?? new());
+        });
     }
+
+    /// <summary>A job does not name its type. A worker would read another type's job as an object without values, and finish it.</summary>
+    private static void RefuseOtherJobTypes<T>(IServiceProvider provider, string name)
+    {
+        var client = provider.GetRequiredKeyedService<KevaQueue<T>>(name).Client;
+        var sameQueue = provider.GetServices<WorkedQueue>().Where(queue => queue.Client == client && queue.Name == name);
+        if (sameQueue.FirstOrDefault(static queue => queue.JobType != typeof(T)) is { } other)
+        {
+            throw new InvalidOperationException(
+                $"The queue '{name}' has workers for {typeof(T).Name} and for {other.JobType.Name}, which would take each other's jobs. "
+                + "Give each type of job its own queue.");
+        }
+    }
+
+    private sealed record WorkedQueue(IKevaClient Client, string Name, Type JobType);
 }

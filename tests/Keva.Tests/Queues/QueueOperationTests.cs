@@ -238,6 +238,37 @@ public sealed class QueueOperationTests(InProcessNode shared) : IClassFixture<In
         Assert.Equal(new KevaQueueCounts(Ready: endsInTime ? 1 : 2, 0, 0, 0), await Queue.CountAsync());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_application_starts_with_workers_for_two_types_only_if_they_have_different_queues(bool isSameCluster)
+    {
+        await using var elsewhere = new KevaClient($"http://127.0.0.1:{FreePorts.Next()}");
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        if (!isSameCluster)
+        {
+            builder.Services.AddKeyedSingleton(name, new KevaQueue<int>(elsewhere, name));
+        }
+
+        builder.Services.AddKevaClient(shared.Node.Address)
+            .AddKevaWorker<string, GatedHandler>(name)
+            .AddKevaWorker<string, GatedHandler>(name)
+            .AddKevaWorker<int, NumberHandler>(name + "-numbers")
+            .AddKevaWorker<int, NumberHandler>(name);
+        using var host = builder.Build();
+
+        if (isSameCluster)
+        {
+            var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
+            Assert.Contains($"'{name}' has workers for String and for Int32", refusal.Message, StringComparison.Ordinal);
+        }
+        else
+        {
+            await host.StartAsync();
+            await host.StopAsync();
+        }
+    }
+
     [Fact]
     public async Task A_trace_follows_a_job_into_its_handler_and_an_untraced_job_has_a_plain_id()
     {
@@ -334,6 +365,11 @@ public sealed class QueueOperationTests(InProcessNode shared) : IClassFixture<In
             Begun.SetResult();
             return MayEnd.Task.WaitAsync(cancellationToken);
         }
+    }
+
+    private sealed class NumberHandler : IKevaJobHandler<int>
+    {
+        public Task HandleAsync(KevaJob<int> job, CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
     private sealed class AfterFirstList(Func<Task> action) : DelegatingHandler(new SocketsHttpHandler { UseProxy = false })

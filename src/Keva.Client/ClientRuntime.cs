@@ -17,6 +17,8 @@ internal class ClientRuntime(TimeProvider clock)
     /// <summary>Any thread may use this source of chance.</summary>
     public virtual Random Random => Random.Shared;
 
+    public virtual string MachineName { get; } = Environment.MachineName;
+
     /// <summary>How other processes see this process, as the holder of a lock or of a job.</summary>
     public virtual string ProcessName { get; } = FormattableString.Invariant($"{Environment.MachineName}:{Environment.ProcessId}");
 

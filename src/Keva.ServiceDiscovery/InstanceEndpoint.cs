@@ -4,6 +4,8 @@ namespace Keva.ServiceDiscovery;
 /// <param name="Name">In lower case; null if the URL serves the calls that name no endpoint. Callers of 1.1.0 skip named URLs.</param>
 internal sealed record InstanceEndpoint(Uri Url, string? Name = null)
 {
+    public bool IsLoopback => Url.IsLoopback || Url.Host.EndsWith(".localhost", StringComparison.Ordinal);
+
     /// <summary>Returns null if the text has no URL with a host, or if that host is a wildcard.</summary>
     public static InstanceEndpoint? Parse(string text)
     {

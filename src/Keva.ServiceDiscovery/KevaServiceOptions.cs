@@ -37,8 +37,9 @@ public sealed class KevaRegistrationOptions : KevaServiceOptions
 {
     /// <summary>
     /// The URLs at which callers reach this instance, such as <c>http://10.0.0.7:8080</c>. If the list is empty, the instance registers the
-    /// addresses of its web server, and replaces a wildcard with this machine's IP address. A URL with a name, such as
-    /// <c>grpc=http://10.0.0.7:8081</c>, gets only the calls to that name: <c>http://_grpc.orders</c>.
+    /// addresses of its web server: with this machine's IP address in place of a wildcard, and with <c>localhost</c> only for callers on
+    /// this machine. A URL with a name, such as <c>grpc=http://10.0.0.7:8081</c>, gets only the calls to that name:
+    /// <c>http://_grpc.orders</c>.
     /// </summary>
     public IList<string> Addresses { get; } = [];
 

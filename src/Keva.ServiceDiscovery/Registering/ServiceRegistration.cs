@@ -50,8 +50,15 @@ internal sealed partial class ServiceRegistration(
         var folder = ServiceKeys.FolderOf(options, name);
         client.DeclareRight($"write:{folder}*");
 
+        // By default, a web server listens only on loopback. An address from the options is the operator's decision.
+        var path = $"{folder}{client.Runtime.NewGuid():N}";
+        if (given.Length == 0 && endpoints.Any(static endpoint => endpoint.IsLoopback))
+        {
+            path = ServiceKeys.OnlyOn(path, client.Runtime.MachineName);
+        }
+
         // If a node hangs, a renewal must reach another node before the session is over.
-        var key = new InstanceKey(client.WithTimeout(options.SessionTime), $"{folder}{client.Runtime.NewGuid():N}", options.SessionTime);
+        var key = new InstanceKey(client.WithTimeout(options.SessionTime), path, options.SessionTime);
         running = RunAsync(key, ServiceKeys.ValueOf(endpoints), stop.Token);
         return Task.CompletedTask;
     }

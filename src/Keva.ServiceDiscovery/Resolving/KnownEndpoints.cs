@@ -7,7 +7,8 @@ namespace Keva.ServiceDiscovery.Resolving;
 /// again. So the instances from before an outage count beside the listed ones for a while.
 /// </summary>
 /// <param name="graceTime">How long the old instances count after the outage.</param>
-internal sealed class KnownEndpoints(TimeSpan graceTime, TimeProvider clock)
+/// <param name="machine">The name of the caller's machine.</param>
+internal sealed class KnownEndpoints(TimeSpan graceTime, TimeProvider clock, string machine)
 {
     private readonly Dictionary<string, KevaEntry> old = new(StringComparer.Ordinal);
     private KevaSnapshot listed = new(0, []);
@@ -17,7 +18,7 @@ internal sealed class KnownEndpoints(TimeSpan graceTime, TimeProvider clock)
     public InstanceEndpoint[] Current =>
     [
         .. listed.Entries.Concat(GraceLeft == TimeSpan.Zero ? [] : old.Values)
-            .SelectMany(static instance => ServiceKeys.EndpointsIn(instance.Text))
+            .SelectMany(ReachableEndpointsOf)
             .Distinct()
             .OrderBy(static endpoint => endpoint.ToString(), StringComparer.Ordinal),
     ];
@@ -57,5 +58,11 @@ internal sealed class KnownEndpoints(TimeSpan graceTime, TimeProvider clock)
         var left = (changes ?? []).Where(static change => change.Kind == KevaChangeKind.Deleted).Select(static change => change.Key);
         var renewed = old.Values.Where(instance => snapshot.Get(instance.Key)?.Revision > instance.Revision).Select(static one => one.Key);
         left.Concat(renewed).ToList().ForEach(key => old.Remove(key));
+    }
+
+    private IEnumerable<InstanceEndpoint> ReachableEndpointsOf(KevaEntry instance)
+    {
+        var endpoints = ServiceKeys.EndpointsIn(instance.Text);
+        return ServiceKeys.IsOfOtherMachine(instance.Key, machine) ? endpoints.Where(static endpoint => !endpoint.IsLoopback) : endpoints;
     }
 }

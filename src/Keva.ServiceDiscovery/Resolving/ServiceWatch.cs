@@ -11,7 +11,7 @@ internal sealed partial class ServiceWatch(KevaClient client, string name, KevaS
 {
     private readonly Lock gate = new();
     private readonly string folder = ServiceKeys.FolderOf(options, name);
-    private readonly KnownEndpoints known = new(2 * options.SessionTime, client.Runtime.Clock);
+    private readonly KnownEndpoints known = new(2 * options.SessionTime, client.Runtime.Clock, client.Runtime.MachineName);
     private readonly TaskCompletionSource started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private InstanceEndpoint[] published = [];
     private CancellationTokenSource changed = new();

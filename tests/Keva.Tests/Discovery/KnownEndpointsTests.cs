@@ -16,7 +16,7 @@ public sealed class KnownEndpointsTests
     [Fact]
     public void Old_endpoints_outlast_an_outage_and_count_beside_the_new_ones_until_the_grace_is_over()
     {
-        var known = new KnownEndpoints(Grace, clock);
+        var known = new KnownEndpoints(Grace, clock, "web1");
         known.OnSnapshot(Instances(1, "http://a", "http://b"), changes: null);
         known.OnSnapshot(Instances(1, "http://a"), [Gone("http://b", KevaChangeKind.Expired)]);
         Assert.Equal("a", HostsOf(known));
@@ -39,7 +39,7 @@ public sealed class KnownEndpointsTests
     [Fact]
     public void An_instance_gets_no_grace_once_it_has_left_or_has_registered_again()
     {
-        var known = new KnownEndpoints(Grace, clock);
+        var known = new KnownEndpoints(Grace, clock, "web1");
         known.OnSnapshot(Instances(1, "http://a", "http://b", "http://c"), changes: null);
         known.OnOutage();
 
@@ -55,9 +55,24 @@ public sealed class KnownEndpointsTests
     [InlineData("http://0.0.0.0:80,http://[::]:80,http://*:80,/etc/passwd,a:80,file:///x,http://c", "c")]
     public void A_value_counts_only_with_its_URLs_of_servers(string value, string hosts)
     {
-        var known = new KnownEndpoints(Grace, clock);
+        var known = new KnownEndpoints(Grace, clock, "web1");
 
         known.OnSnapshot(Instances(1, value), changes: null);
+
+        Assert.Equal(hosts, HostsOf(known));
+    }
+
+    [Theory]
+    [InlineData("1.only-on.web2", "10.0.0.7")]
+    [InlineData("1.only-on.otherweb1", "10.0.0.7")]
+    [InlineData("1.only-on.WEB1", "10.0.0.7 127.0.0.2 [::1] localhost shop.localhost")]
+    [InlineData("1", "10.0.0.7 127.0.0.2 [::1] localhost shop.localhost")]
+    public void A_caller_leaves_out_the_loopback_URLs_of_another_machine(string id, string hosts)
+    {
+        var known = new KnownEndpoints(Grace, clock, "web1");
+        var value = "http://10.0.0.7,http://127.0.0.2,http://[::1],http://localhost:5000,http://shop.localhost"u8.ToArray();
+
+        known.OnSnapshot(new KevaSnapshot(1, [new KevaEntry("services/orders/" + id, value, 1)]), changes: null);
 
         Assert.Equal(hosts, HostsOf(known));
     }

@@ -38,6 +38,23 @@ public sealed class ServiceDiscoveryTests(InProcessNode shared) : IClassFixture<
     }
 
     [Fact]
+    public async Task A_caller_on_another_machine_gets_a_loopback_address_only_from_the_options_of_an_instance()
+    {
+        await using var local = await StartAsync("local", _ => { });
+        await using var behindSidecar = await StartAsync("sidecar", options => options.Addresses.Add("http://127.0.0.1:1"));
+        await WaitForInstancesAsync(2);
+        var builder = CreateBuilder();
+        builder.Services.Configure<KevaClientOptions>(client => client.Runtime = new OtherMachine());
+        builder.Services.AddKevaServiceDiscovery(options => options.SessionTime = TimeSpan.FromMinutes(3));
+        await using var caller = builder.Build();
+        var resolver = caller.Services.GetRequiredService<ServiceEndpointResolver>();
+
+        var found = await resolver.GetEndpointsAsync($"http://{name}", CancellationToken.None);
+
+        Assert.Equal(1, Assert.IsType<UriEndPoint>(Assert.Single(found.Endpoints).EndPoint).Uri.Port);
+    }
+
+    [Fact]
     public async Task A_stopping_instance_leaves_before_its_server_stops()
     {
         await using var app = await StartAsync("served", options => options.DrainTime = TimeSpan.FromHours(1));
@@ -197,6 +214,11 @@ public sealed class ServiceDiscoveryTests(InProcessNode shared) : IClassFixture<
         app.MapReverseProxy();
         await app.StartAsync();
         return app;
+    }
+
+    private sealed class OtherMachine() : ClientRuntime(TimeProvider.System)
+    {
+        public override string MachineName => "another-machine";
     }
 
     private sealed class SendsTwice : DelegatingHandler

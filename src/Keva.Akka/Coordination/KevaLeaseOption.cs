@@ -5,8 +5,8 @@ using Akka.Hosting.Coordination;
 namespace Keva.Coordination;
 
 /// <summary>
-/// The settings for leases in a Keva cluster. Pass them to <c>WithKevaLease</c>, or assign them to any Akka.Hosting option named
-/// <c>LeaseImplementation</c>. If a property is null, its default value is used.
+/// The settings for leases in a Keva cluster. Pass them to <c>WithKevaLease</c>. An Akka.Hosting option named
+/// <c>LeaseImplementation</c> only selects the lease, and ignores these settings. If a property is null, its default value is used.
 /// </summary>
 public sealed class KevaLeaseOption : LeaseOptionBase
 {

@@ -12,17 +12,21 @@ public sealed class KevaRateLimiterOptions
     public TimeSpan Window { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Returns whose request this is, such as a user's name. Each result has its own limit, and becomes part of a key. Without this
-    /// function, all requests share one limit.
+    /// Returns whose request this is, such as a user's name. Each result has its own limit. The cluster sees only a hash of the
+    /// result. Requests without a result share one limit, and so do all requests without this function.
     /// </summary>
     public Func<HttpContext, string?>? PartitionBy { get; set; }
 
     /// <summary>
-    /// How many partitions one instance counts within a window. <see cref="FailOpen"/> decides about the requests of further partitions.
+    /// For how many partitions one instance creates counters in the cluster within a window. <see cref="FailOpen"/> decides about the
+    /// requests of further partitions.
     /// </summary>
     public int MaxPartitions { get; set; } = 100_000;
 
-    /// <summary>Whether to admit the requests that the cluster cannot count. If false, these requests get 503.</summary>
+    /// <summary>
+    /// Whether the instance itself counts the requests that the cluster cannot count. Each instance then admits up to
+    /// <see cref="PermitLimit"/> requests of a partition. If false, these requests get 503.
+    /// </summary>
     public bool FailOpen { get; set; } = true;
 
     /// <summary>How long a request waits for the cluster. After a timeout, no request waits until the cluster answers again.</summary>

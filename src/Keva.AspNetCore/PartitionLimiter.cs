@@ -4,14 +4,11 @@ using System.Threading.RateLimiting;
 namespace Keva.AspNetCore;
 
 /// <summary>The limiter of one partition. It remembers that a window is used up, so that a flood does not reach the cluster.</summary>
-internal sealed class PartitionLimiter(WindowCounters counters, string key) : RateLimiter
+internal sealed class PartitionLimiter(WindowCounters counters, UInt128 partition) : RateLimiter
 {
     // Nodes round a time to live up to whole seconds. So in a window's last second, the limiter asks again at short intervals.
     private static readonly TimeSpan Rounding = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RecheckInterval = TimeSpan.FromMilliseconds(50);
-
-    // A key expires up to this late. A client that obeys Retry-After must find a new window.
-    private static readonly TimeSpan ExpiryDelay = TimeSpan.FromMilliseconds(100);
 
     private long usedAt = Stopwatch.GetTimestamp();
     private volatile FullWindow? full;
@@ -26,22 +23,20 @@ internal sealed class PartitionLimiter(WindowCounters counters, string key) : Ra
 
     protected override async ValueTask<RateLimitLease> AcquireAsyncCore(int permitCount, CancellationToken cancellationToken)
     {
-        var began = Stopwatch.GetTimestamp();
-        Volatile.Write(ref usedAt, began);
+        Volatile.Write(ref usedAt, Stopwatch.GetTimestamp());
         if (full is { } known && Stopwatch.GetElapsedTime(known.SeenAt) is var age
             && (age < RecheckInterval || age < known.Left - Rounding))
         {
-            return Verdict.OverLimit(known.Left - age + ExpiryDelay);
+            return Verdict.OverLimit(known.Left - age);
         }
 
-        if (await counters.CountAsync(key, permitCount, cancellationToken).ConfigureAwait(false) is { } verdict)
+        var verdict = await counters.CountAsync(partition, permitCount, cancellationToken).ConfigureAwait(false);
+        if (verdict.WindowLeft is { } left)
         {
-            return verdict;
+            full = new FullWindow(Stopwatch.GetTimestamp(), left);
         }
 
-        var left = await counters.ReadTimeLeftAsync(key, Stopwatch.GetElapsedTime(began), cancellationToken).ConfigureAwait(false);
-        full = new FullWindow(Stopwatch.GetTimestamp(), left);
-        return Verdict.OverLimit(left + ExpiryDelay);
+        return verdict;
     }
 
     private sealed record FullWindow(long SeenAt, TimeSpan Left);

@@ -7,12 +7,12 @@ namespace Keva.AspNetCore;
 
 /// <summary>Gives each partition a limiter, and answers the rejected requests.</summary>
 internal sealed class SharedLimitPolicy(WindowCounters counters, KevaRateLimiterOptions options, RateLimiterOptions middleware)
-    : IRateLimiterPolicy<string>
+    : IRateLimiterPolicy<UInt128>
 {
     public Func<OnRejectedContext, CancellationToken, ValueTask>? OnRejected => RejectAsync;
 
-    public RateLimitPartition<string> GetPartition(HttpContext httpContext) =>
-        RateLimitPartition.Get(counters.KeyOf(options.PartitionBy?.Invoke(httpContext)), key => new PartitionLimiter(counters, key));
+    public RateLimitPartition<UInt128> GetPartition(HttpContext httpContext) => RateLimitPartition.Get(
+        WindowCounters.PartitionOf(options.PartitionBy?.Invoke(httpContext)), partition => new PartitionLimiter(counters, partition));
 
     private ValueTask RejectAsync(OnRejectedContext context, CancellationToken cancellation)
     {

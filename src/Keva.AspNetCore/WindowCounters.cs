@@ -1,4 +1,8 @@
+using System.Buffers.Binary;
+using System.Diagnostics;
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using Keva.Client;
 using Keva.Extensions;
 using Microsoft.Extensions.Logging;
@@ -7,16 +11,14 @@ namespace Keva.AspNetCore;
 
 /// <summary>
 /// The counters of one policy in the cluster. A window is one counter with a time to live. So the instances' clocks do not matter, and the
-/// counter can be in any Raft group.
+/// counter can be in any Raft group. If the cluster cannot count a request, the instance counts it.
 /// </summary>
 internal sealed partial class WindowCounters
 {
-    private const int MaxPartitionBytes = 128;
-
     private readonly KevaClient client;
     private readonly KevaRateLimiterOptions options;
     private readonly ClusterCircuitBreaker breaker;
-    private readonly PartitionBudget budget;
+    private readonly LocalWindows local;
     private readonly ILogger logger;
     private readonly string prefix;
     private readonly WarningThrottle warnings = new();
@@ -26,37 +28,50 @@ internal sealed partial class WindowCounters
         this.client = client.WithTimeout(options.Timeout);
         this.options = options;
         this.logger = logger;
-        budget = new PartitionBudget(options.MaxPartitions, options.Window, TimeProvider.System);
+        local = new LocalWindows(options, TimeProvider.System);
         prefix = $"{options.KeyPrefix}{Uri.EscapeDataString(policy)}/";
         client.DeclareRight($"write:{prefix}*");
         breaker = new ClusterCircuitBreaker($"the counters in {prefix}", () => this.client.GetAsync(prefix), TimeProvider.System, logger);
     }
 
-    public string KeyOf(string? partition) => string.IsNullOrEmpty(partition) ? prefix : prefix + SafeName.Of(partition, MaxPartitionBytes);
+    /// <summary>A partition's name may be a secret, such as an API key, so only its hash goes further. No name gives zero.</summary>
+    public static UInt128 PartitionOf(string? name) =>
+        string.IsNullOrEmpty(name) ? UInt128.Zero : BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
 
-    /// <summary>Counts a request. Returns null if the request exceeds the limit.</summary>
-    public async ValueTask<Verdict?> CountAsync(string key, int permits, CancellationToken cancellation)
+    public async ValueTask<Verdict> CountAsync(UInt128 partition, int permits, CancellationToken cancellation)
     {
-        if (!budget.TryUse(key))
+        if (!local.MayHaveKey(partition))
         {
-            return LeaveUncounted($"They come from more partitions than {nameof(options.MaxPartitions)} allows.");
+            return CountLocally(partition, permits, $"They come from more partitions than {nameof(options.MaxPartitions)} allows.");
         }
 
+        var began = Stopwatch.GetTimestamp();
+        var key = KeyOf(partition);
+        long count;
         try
         {
-            var count = await breaker.CallAsync(() => client.IncrementAsync(key, permits, options.Window, cancellation))
-                .ConfigureAwait(false);
-            return count <= options.PermitLimit ? Verdict.Admitted : null;
+            count = await breaker.CallAsync(() => client.IncrementAsync(key, permits, options.Window, cancellation)).ConfigureAwait(false);
         }
         catch (KevaException exception)
         {
-            return LeaveUncounted(exception.Message);
+            return CountLocally(partition, permits, exception.Message);
         }
+
+        if (count > options.PermitLimit)
+        {
+            return Verdict.OverLimit(await ReadTimeLeftAsync(key, Stopwatch.GetElapsedTime(began), cancellation).ConfigureAwait(false));
+        }
+
+        local.Add(partition, permits);
+        return Verdict.Admitted;
     }
+
+    private string KeyOf(UInt128 partition) =>
+        partition == UInt128.Zero ? prefix : prefix + partition.ToString("x32", CultureInfo.InvariantCulture);
 
     /// <summary>Returns how long the counter stays at its limit; zero if a new window has begun, or if the cluster does not tell.</summary>
     /// <param name="waited">How much of its timeout the request has used.</param>
-    public async ValueTask<TimeSpan> ReadTimeLeftAsync(string key, TimeSpan waited, CancellationToken cancellation)
+    private async ValueTask<TimeSpan> ReadTimeLeftAsync(string key, TimeSpan waited, CancellationToken cancellation)
     {
         if (waited >= options.Timeout)
         {
@@ -75,19 +90,24 @@ internal sealed partial class WindowCounters
         }
     }
 
-    private Verdict LeaveUncounted(string reason)
+    private Verdict CountLocally(UInt128 partition, int permits, string reason)
     {
         if (warnings.TryWarn())
         {
-            LogUncounted(prefix, options.FailOpen ? "admits" : "rejects", reason);
+            LogUncounted(prefix, options.FailOpen ? "counts" : "rejects", reason);
         }
 
-        return options.FailOpen ? Verdict.Admitted : Verdict.Uncounted;
+        if (!options.FailOpen)
+        {
+            return Verdict.Uncounted;
+        }
+
+        return local.TryTake(partition, permits, out var timeLeft) ? Verdict.Admitted : Verdict.OverLimit(timeLeft);
     }
 
     private bool IsAtLimit(KevaKey counter) =>
         long.TryParse(counter.Value.Span, CultureInfo.InvariantCulture, out var count) && count >= options.PermitLimit;
 
-    [LoggerMessage(74, LogLevel.Warning, "The rate limiter cannot count requests in {Prefix}, so it {Action} them: {Reason}")]
+    [LoggerMessage(74, LogLevel.Warning, "The cluster cannot count requests in {Prefix}, so this instance {Action} them: {Reason}")]
     private partial void LogUncounted(string prefix, string action, string reason);
 }

@@ -58,7 +58,10 @@ public sealed class RateLimiterTests(ITestOutputHelper output)
             Assert.Equal(callers.Peek() == "c" ? HttpStatusCode.ServiceUnavailable : HttpStatusCode.OK, (await GetAsync(app)).Status);
         }
 
-        Assert.Equal("shop/limits/api/a\nshop/limits/api/b\n", await cluster.Nodes[0].DoAsync("kv", "list"));
+        // The hashes of "b" and "a".
+        Assert.Equal(
+            "shop/limits/api/3e23e8160039594a33894f6564e1b134\nshop/limits/api/ca978112ca1bbdcafac231b39a23dc4d\n",
+            await cluster.Nodes[0].DoAsync("kv", "list"));
     }
 
     [FactOnLinux]

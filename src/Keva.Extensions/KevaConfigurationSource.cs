@@ -23,8 +23,8 @@ public sealed class KevaConfigurationSource(string prefix) : IConfigurationSourc
 
     /// <summary>
     /// The URLs of nodes, separated by commas. Null means the value of <c>ConnectionStrings:keva</c> or <c>Keva:Addresses</c> in an earlier
-    /// configuration source, or else <c>KEVA_ADDRESS</c>. Without any of these, the settings first come from this machine's node. If
-    /// <c>AddKevaClient</c> names other nodes, the settings come from those nodes as soon as the application starts.
+    /// configuration source, or else <c>KEVA_ADDRESS</c>. Without any of these, the settings come from this machine's node. If this
+    /// option is null, and <c>AddKevaClient</c> names none of the settings' nodes, the application does not start.
     /// </summary>
     public string? Addresses { get; set; }
 

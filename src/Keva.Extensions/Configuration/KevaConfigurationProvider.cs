@@ -13,7 +13,7 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
     private const int MaxNamedKeys = 10;
 
     private const string AddressAdvice =
-        "The settings load before AddKevaClient runs, so name the nodes in ConnectionStrings:keva, or pass them to AddKeva, too.";
+        "The settings load before AddKevaClient runs, so name the nodes only in ConnectionStrings:keva, or pass them to AddKeva, too.";
 
     /// <summary>How long one request may take. After that, the request fails, and the watch tries again.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
@@ -25,7 +25,6 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
     // Null until the first settings have arrived.
     private volatile SettingKeys? published;
     private volatile ILogger? logger;
-    private bool hasSeenClient;
 
     // Not null while a test may still name other nodes.
     private IDisposable? following;
@@ -50,38 +49,16 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
         }
     }
 
-    /// <summary>If nobody has named nodes for the settings, they must come from the client's nodes.</summary>
-    /// <exception cref="InvalidOperationException">The settings cannot be read from the client's nodes, and are not optional.</exception>
+    /// <summary>Only the source's own addresses may give the settings other nodes than the client's.</summary>
+    /// <exception cref="InvalidOperationException">The settings and the client have no node in common.</exception>
     public void OnClientOptions(KevaClientOptions client)
     {
-        var isRepeated = Interlocked.Exchange(ref hasSeenClient, true);
-        if (isRepeated || source.Addresses is not null || client.Addresses is null)
+        if (source.Addresses is null && !SettingsNodes.ShareANode(nodes, client))
         {
-            return;
+            throw new InvalidOperationException(
+                $"The settings below '{source.Prefix}' come from {SettingsNodes.AddressesOf(nodes)}, "
+                + $"but the client uses {SettingsNodes.AddressesOf(client)}. {AddressAdvice}");
         }
-
-        var given = SettingsNodes.GivenTo(nodes);
-        if (SettingsNodes.ShareANode(given ?? KevaClientOptions.DefaultAddress, client.Addresses))
-        {
-            return;
-        }
-
-        if (given is not null)
-        {
-            Warn($"The settings below '{source.Prefix}' come from {given}, but the client uses {client.Addresses}. {AddressAdvice}");
-            return;
-        }
-
-        if (published is not null)
-        {
-            Warn(
-                $"The settings below '{source.Prefix}' came from {KevaClientOptions.DefaultAddress} until now, "
-                + $"and from here on come from the client's nodes, {client.Addresses}. "
-                + $"Values that the application has already read, also into IOptions, stay as they are. {AddressAdvice}");
-        }
-
-        SwitchTo(SettingsNodes.Adopt(nodes, client));
-        Announce();
     }
 
     /// <summary>For a <see cref="TestHost"/>: loads the settings anew if a source names other nodes, and postpones errors.</summary>

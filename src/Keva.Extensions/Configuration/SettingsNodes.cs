@@ -16,23 +16,10 @@ internal static class SettingsNodes
         return string.IsNullOrEmpty(given) ? null : given;
     }
 
-    public static bool ShareANode(string addresses, string others) => NodesIn(addresses).Intersect(NodesIn(others)).Any();
+    public static string AddressesOf(KevaClientOptions options) => GivenTo(options) ?? KevaClientOptions.DefaultAddress;
 
-    /// <summary>Returns the client's way to its nodes. A token or an authority that the settings have keeps its priority.</summary>
-    public static KevaClientOptions Adopt(KevaClientOptions settings, KevaClientOptions client)
-    {
-        var access = string.IsNullOrEmpty(settings.Token) && string.IsNullOrEmpty(settings.TokenFile) ? client : settings;
-        return new KevaClientOptions
-        {
-            Addresses = client.Addresses,
-            Token = access.Token,
-            TokenFile = access.TokenFile,
-            AuthorityFile = string.IsNullOrEmpty(settings.AuthorityFile) ? client.AuthorityFile : settings.AuthorityFile,
-            DiscoverMembers = client.DiscoverMembers,
-            Handler = client.Handler,
-        };
-    }
+    public static bool ShareANode(KevaClientOptions one, KevaClientOptions other) => NodesOf(one).Intersect(NodesOf(other)).Any();
 
-    private static IEnumerable<(string Host, int Port)> NodesIn(string addresses) =>
-        NodeAddresses.Read(addresses).Select(static url => (url.Host == "localhost" ? "127.0.0.1" : url.Host, url.Port));
+    private static IEnumerable<(string Host, int Port)> NodesOf(KevaClientOptions options) =>
+        NodeAddresses.Read(AddressesOf(options)).Select(static url => (url.Host == "localhost" ? "127.0.0.1" : url.Host, url.Port));
 }

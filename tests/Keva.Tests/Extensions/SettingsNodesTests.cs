@@ -18,6 +18,8 @@ public sealed class SettingsNodesTests : IAsyncLifetime
     private TestGateway local = null!;
     private TestGateway remote = null!;
 
+    private string LocalUrl => local.Server.Addresses[0].ToString();
+
     private string RemoteUrl => remote.Server.Addresses[0].ToString();
 
     public async Task InitializeAsync()
@@ -25,41 +27,28 @@ public sealed class SettingsNodesTests : IAsyncLifetime
         local = await TestGateway.StartAsync();
         remote = await TestGateway.StartAsync();
         await local.SendAsync("PUT", "/v1/storage/key/app/From", body: "local");
-        await local.SendAsync("PUT", "/v1/storage/key/app/OnlyLocal", body: "1");
         await remote.SendAsync("PUT", "/v1/storage/key/app/From", body: "remote");
     }
 
     public async Task DisposeAsync()
     {
+        builder.Configuration.Dispose();
         await local.DisposeAsync();
         await remote.DisposeAsync();
     }
 
-    [Fact]
-    public async Task Settings_from_the_default_address_switch_to_the_clients_nodes_with_a_warning()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_application_does_not_start_with_settings_from_the_default_address_and_a_client_of_other_nodes(bool isOptional)
     {
         using var defaultAddress = new Redirection(local.Port);
-        AddSettings(new KevaConfigurationSource("app/"), new KevaClientOptions { Handler = defaultAddress });
-        using var reloads = new ReloadCounter(builder.Configuration);
+        AddSettings(new KevaConfigurationSource("app/") { Optional = isOptional }, new KevaClientOptions { Handler = defaultAddress });
 
-        using var host = await StartAsync(RemoteUrl);
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync(RemoteUrl));
 
-        await reloads.NextAsync();
-        Assert.Equal(("remote", null), (builder.Configuration["From"], builder.Configuration["OnlyLocal"]));
-        Assert.Contains("ConnectionStrings:keva", Assert.Single(warnings), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Optional_settings_come_from_the_clients_nodes_if_nobody_answers_at_the_default_address()
-    {
-        using var defaultAddress = new Redirection(FreePorts.Next());
-        var source = new KevaConfigurationSource("app/") { Optional = true, LoadTimeout = TimeSpan.FromMilliseconds(100) };
-        AddSettings(source, new KevaClientOptions { Handler = defaultAddress });
-        source.LoadTimeout = TimeSpan.FromMinutes(1);
-
-        using var host = await StartAsync(RemoteUrl);
-
-        Assert.Equal("remote", builder.Configuration["From"]);
+        Assert.Contains($"come from http://127.0.0.1:3800, but the client uses {RemoteUrl}", error.Message, StringComparison.Ordinal);
+        Assert.Contains("ConnectionStrings:keva", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -87,17 +76,23 @@ public sealed class SettingsNodesTests : IAsyncLifetime
         Assert.Empty(warnings);
     }
 
-    [Theory]
-    [InlineData(true, 0)]
-    [InlineData(false, 1)]
-    public async Task Settings_keep_their_own_nodes_and_warn_unless_the_code_has_chosen_them(bool isInCode, int expectedWarnings)
+    [Fact]
+    public async Task An_application_does_not_start_if_its_connection_string_and_its_client_name_different_nodes()
     {
-        var url = local.Server.Addresses[0].ToString();
-        AddSettings(new KevaConfigurationSource("app/") { Addresses = isInCode ? url : null }, new KevaClientOptions { Addresses = url });
+        builder.Configuration.AddInMemoryCollection([new("ConnectionStrings:keva", LocalUrl)]);
+        builder.Configuration.AddKeva("app/");
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync(RemoteUrl));
+    }
+
+    [Fact]
+    public async Task Settings_keep_the_nodes_that_the_code_has_chosen_for_them()
+    {
+        builder.Configuration.AddKeva("app/", LocalUrl);
 
         using var host = await StartAsync(RemoteUrl);
 
-        Assert.Equal(("local", expectedWarnings), (builder.Configuration["From"], warnings.Count));
+        Assert.Equal("local", builder.Configuration["From"]);
     }
 
     private void AddSettings(KevaConfigurationSource source, KevaClientOptions nodes)

@@ -55,7 +55,8 @@ public sealed class KevaConfigurationSource(string prefix) : IConfigurationSourc
     /// <summary>
     /// Whether a value that is a JSON object or array becomes a section. With <c>{"FreeFrom":50}</c> in the key <c>app/Shipping</c>, the
     /// setting <c>Shipping:FreeFrom</c> is 50. If a key's JSON becomes invalid, the application keeps that key's last valid settings, and
-    /// the health check reports <c>Degraded</c>. By default, each value is plain text.
+    /// the health check reports <c>Degraded</c>. An application does not start beside invalid JSON, unless the source is
+    /// <see cref="Optional"/>. By default, each value is plain text.
     /// </summary>
     public bool ParseJson { get; set; }
 

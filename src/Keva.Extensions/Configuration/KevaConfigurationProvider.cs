@@ -39,13 +39,23 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
         base.GetChildKeys([.. published?.Settings.ChildrenOf(parentPath) ?? [], .. earlierKeys], parentPath);
 
     /// <summary>The client calls this method when the application starts, so the configuration is complete.</summary>
-    /// <exception cref="InvalidOperationException">The settings of a <see cref="TestHost"/> still cannot be read.</exception>
+    /// <exception cref="InvalidOperationException">The settings of a <see cref="TestHost"/> are still missing, or invalid.</exception>
     public void LogTo(ILoggerFactory loggers)
     {
         logger = loggers.CreateLogger<KevaConfigurationSource>();
-        if (StopFollowing() && published is null && !source.Optional)
+        if (!StopFollowing() || source.Optional)
+        {
+            return;
+        }
+
+        if (published is null)
         {
             Load();
+        }
+
+        if (DescribeInvalidJson() is { } problem)
+        {
+            throw new InvalidOperationException(problem);
         }
     }
 
@@ -66,7 +76,7 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
         following = ChangeToken.OnChange(configuration.GetReloadToken, () => SwitchTo(findNodes()));
 
     /// <summary>Loads or reloads the settings, and then watches them for changes.</summary>
-    /// <exception cref="InvalidOperationException">The settings cannot be read, and they are not optional.</exception>
+    /// <exception cref="InvalidOperationException">The first settings cannot be read or are invalid, and are not optional.</exception>
     public override void Load()
     {
         nodes.Timeout = source.LoadTimeout > TimeSpan.Zero && source.LoadTimeout / 4 < RequestTimeout
@@ -87,32 +97,24 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
         }
 
         former?.Dispose();
-        if (watch.Start(hasSettings ? source.ReloadTimeout : source.LoadTimeout) is not { } error)
+        var error = watch.Start(hasSettings ? source.ReloadTimeout : source.LoadTimeout);
+        var isRequired = !hasSettings && !source.Optional && !watch.IsImpatient;
+        if (isRequired && DescribeFailedStart(error) is { } problem)
         {
-            return;
+            if (former is null)
+            {
+                // If the first load fails, no caller will dispose of the provider, so it disposes of itself.
+                Dispose();
+            }
+
+            throw new InvalidOperationException(problem, error);
         }
 
-        var message = $"The settings below '{source.Prefix}' cannot be read from Keva: {error.Message}";
-        if (hasSettings)
+        if (error is not null)
         {
-            Warn(message + " The application keeps the old ones until a node answers.");
-            return;
+            var result = hasSettings ? "keeps the old ones until a node answers" : "gets them as soon as a node answers";
+            Warn($"{DescribeError(error)} The application {result}.");
         }
-
-        if (source.Optional || watch.IsImpatient)
-        {
-            Warn(message + " The application gets them as soon as a node answers.");
-            return;
-        }
-
-        if (former is null)
-        {
-            // If the first load fails, no caller will dispose of the provider, so it disposes of itself.
-            Dispose();
-        }
-
-        var mayLackAddress = SettingsNodes.GivenTo(nodes) is null && error is not KevaException { Status: 401 or 403 };
-        throw new InvalidOperationException(mayLackAddress ? $"{message} {AddressAdvice}" : message, error);
     }
 
     public void Dispose()
@@ -135,6 +137,20 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
 
     private static (string?, string?, string?, string?, bool) IdentityOf(KevaClientOptions options) =>
         (options.Addresses, options.Token, options.TokenFile, options.AuthorityFile, options.DiscoverMembers);
+
+    private string DescribeError(Exception error) => $"The settings below '{source.Prefix}' cannot be read from Keva: {error.Message}";
+
+    /// <summary>Returns null if the application may start.</summary>
+    private string? DescribeFailedStart(Exception? error)
+    {
+        if (error is null)
+        {
+            return DescribeInvalidJson();
+        }
+
+        var mayLackAddress = SettingsNodes.GivenTo(nodes) is null && error is not KevaException { Status: 401 or 403 };
+        return mayLackAddress ? $"{DescribeError(error)} {AddressAdvice}" : DescribeError(error);
+    }
 
     private string? DescribeRefusal() => Volatile.Read(ref current)?.LastError is KevaException { Status: 401 or 403 } refusal
         ? $"The settings below '{source.Prefix}' cannot be read: {refusal.Message}"

@@ -13,7 +13,11 @@ internal static class ApplicationUnderTest
         var builder = WebApplication.CreateBuilder(args);
         builder.Logging.ClearProviders();
         var timeout = builder.Configuration.GetValue("LoadTimeout", TimeSpan.FromMinutes(1));
-        builder.Configuration.AddKeva("app/", source => source.LoadTimeout = timeout);
+        builder.Configuration.AddKeva("app/", source =>
+        {
+            source.LoadTimeout = timeout;
+            source.ParseJson = true;
+        });
         builder.Services.AddKevaServiceRegistration("shop");
         var app = builder.Build();
         app.MapGet("/", (IConfiguration settings) => settings["Greeting"] ?? "Welcome.");

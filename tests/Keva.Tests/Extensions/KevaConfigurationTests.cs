@@ -220,6 +220,24 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Invalid_JSON_fails_the_start_unless_the_source_is_optional()
+    {
+        await SetAsync("app/Shipping", """{"FreeFrom":secret}""");
+        await SetAsync("app/Other", "1");
+
+        var error = Assert.Throws<InvalidOperationException>(() => Build(new ConfigurationBuilder(), source => source.ParseJson = true));
+        Assert.Contains("'app/Shipping'", error.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", error.Message, StringComparison.Ordinal);
+
+        using var optional = Build(new ConfigurationBuilder(), source =>
+        {
+            source.ParseJson = true;
+            source.Optional = true;
+        });
+        Assert.Equal("1", optional["Other"]);
+    }
+
+    [Fact]
     public async Task A_setting_that_the_application_writes_lasts_until_a_key_changes()
     {
         await SetAsync("app/a", "1");

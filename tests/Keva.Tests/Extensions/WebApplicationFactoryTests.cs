@@ -41,6 +41,17 @@ public sealed class WebApplicationFactoryTests(InProcessNode shared) : IClassFix
         Assert.Contains("'app/'", error.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Invalid_JSON_still_stops_an_application()
+    {
+        await using var node = await KevaTestNode.StartAsync();
+        await node.Client.SetAsync("app/Mail", "{");
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => GreetAsync(web => web.UseSetting(Address, node.Address)));
+
+        Assert.Contains("'app/Mail'", error.Message, StringComparison.Ordinal);
+    }
+
     private static string UnusedAddress() => $"http://127.0.0.1:{FreePorts.Next()}";
 
     private async Task<string> GreetAsync(Action<IWebHostBuilder> configure)

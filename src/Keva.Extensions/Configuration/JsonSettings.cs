@@ -6,14 +6,12 @@ namespace Keva.Extensions.Configuration;
 /// <summary>Turns a JSON object or array into the settings that it would give in <c>appsettings.json</c>.</summary>
 internal static class JsonSettings
 {
-    private const char ByteOrderMark = '\uFEFF';
-
     private static readonly JsonDocumentOptions Lenient = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
 
     /// <summary>Whether the text begins like an object or an array, perhaps after comments.</summary>
     public static bool LooksLikeSection(string text)
     {
-        var rest = text.AsSpan().TrimStart(ByteOrderMark).TrimStart();
+        var rest = text.AsSpan().TrimStart();
         while (rest is ['/', '/' or '*', ..])
         {
             rest = AfterComment(rest).TrimStart();
@@ -23,8 +21,7 @@ internal static class JsonSettings
     }
 
     /// <summary>Whether the text may be a section that has lost its beginning, or all of its content.</summary>
-    public static bool MayBeDamagedSection(string text) =>
-        text.AsSpan().TrimStart(ByteOrderMark).IsWhiteSpace() || text.AsSpan().ContainsAny("{}[]");
+    public static bool MayBeDamagedSection(string text) => text.AsSpan().IsWhiteSpace() || text.AsSpan().ContainsAny("{}[]");
 
     /// <summary>Returns the settings by their case-insensitive names; null if the text is not valid JSON.</summary>
     /// <param name="section">Empty for the root of the configuration.</param>
@@ -32,7 +29,7 @@ internal static class JsonSettings
     {
         try
         {
-            using var document = JsonDocument.Parse(text.TrimStart(ByteOrderMark), Lenient);
+            using var document = JsonDocument.Parse(text, Lenient);
             var settings = new Dictionary<string, Setting>(StringComparer.OrdinalIgnoreCase);
             foreach (var (name, value) in Flatten(section, document.RootElement))
             {

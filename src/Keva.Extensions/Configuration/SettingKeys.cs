@@ -10,6 +10,9 @@ namespace Keva.Extensions.Configuration;
 /// <param name="parsesJson">See <see cref="KevaConfigurationSource.ParseJson"/>.</param>
 internal sealed class SettingKeys(string prefix, bool parsesJson = false)
 {
+    // UTF-32 comes first, because its byte order mark begins like that of UTF-16.
+    private static readonly Encoding[] Encodings = [Encoding.UTF32, Encoding.Unicode, Encoding.BigEndianUnicode, Encoding.UTF8];
+
     private readonly Dictionary<string, Section> sections = new(StringComparer.OrdinalIgnoreCase);
 
     // The key of each section whose JSON is invalid.
@@ -47,6 +50,20 @@ internal sealed class SettingKeys(string prefix, bool parsesJson = false)
 
     private static int CompareBytes(string one, string other) =>
         Encoding.UTF8.GetBytes(one).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(other));
+
+    /// <summary>A value is UTF-8, unless it begins with a byte order mark, as files from Windows often do.</summary>
+    private static string Decode(ReadOnlySpan<byte> value)
+    {
+        foreach (var encoding in Encodings)
+        {
+            if (value.StartsWith(encoding.Preamble))
+            {
+                return encoding.GetString(value[encoding.Preamble.Length..]);
+            }
+        }
+
+        return Encoding.UTF8.GetString(value);
+    }
 
     private static Section WithJson(Section section, Section? former, Action<string> warn)
     {
@@ -95,7 +112,7 @@ internal sealed class SettingKeys(string prefix, bool parsesJson = false)
             }
         }
 
-        var section = new Section(name, keys, snapshot.Get(used)!.Text);
+        var section = new Section(name, keys, Decode(snapshot.Get(used)!.Value.Span));
         return parsesJson ? WithJson(section, former, warn) : section;
     }
 

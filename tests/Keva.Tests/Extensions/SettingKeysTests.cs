@@ -20,17 +20,36 @@ public sealed class SettingKeysTests
 
     [Theory]
     [InlineData("""{"FreeFrom":50,"To":["de",{"On":true}]}""", "S:FreeFrom=50 S:To:0=de S:To:1:On=True")]
-    [InlineData("\uFEFF [1, /* two */ 2,]", "S:0=1 S:1=2")]
+    [InlineData(" [1, /* two */ 2,]", "S:0=1 S:1=2")]
     [InlineData("""{"A":null,"B":{},"C":[]}""", "S:A=(null) S:B=(null) S:C=")]
     [InlineData("\"quoted\"", "S=\"quoted\"")]
     [InlineData("// Limits\r\n{\"A\":1}", "S:A=1")]
-    [InlineData("\uFEFF /* one */ /*/ two */ // three\n[1] // four", "S:0=1")]
+    [InlineData(" /* one */ /*/ two */ // three\n[1] // four", "S:0=1")]
     [InlineData("//server/[share]", "S=//server/[share]")]
     [InlineData("/*.{cs,txt}", "S=/*.{cs,txt}")]
     public void JSON_becomes_a_section_only_on_request(string json, string settings)
     {
         Assert.Equal($"S={json}", Convert(new("app/"), ("app/S", json)));
         Assert.Equal(settings, Convert(new("app/", parsesJson: true), ("app/S", json)));
+        Assert.Empty(warnings);
+    }
+
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    [InlineData("utf-32")]
+    public void A_byte_order_mark_chooses_the_encoding_of_a_value(string name)
+    {
+        var encoding = Encoding.GetEncoding(name);
+        KevaEntry[] entries =
+        [
+            new("app/S", encoding.GetBytes("\uFEFF{\"City\":\"Köln\"}"), 1),
+            new("app/T", encoding.GetBytes("\uFEFFtrue"), 1),
+        ];
+        snapshot = new KevaSnapshot(1, entries);
+
+        Assert.Equal("S:City=Köln T=true", Convert(new("app/", parsesJson: true)));
         Assert.Empty(warnings);
     }
 

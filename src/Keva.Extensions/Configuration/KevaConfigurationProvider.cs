@@ -6,7 +6,9 @@ using Microsoft.Extensions.Primitives;
 namespace Keva.Extensions.Configuration;
 
 /// <summary>Provides the keys that begin with a prefix as settings, and updates the settings when the keys change.</summary>
-/// <remarks><see cref="ConfigurationProvider.Data"/> contains only the settings that the application has written since then.</remarks>
+/// <remarks>
+/// <see cref="ConfigurationProvider.Data"/> must contain all settings: Microsoft.FeatureManagement reads that property by reflection.
+/// </remarks>
 internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource source, KevaClientOptions firstNodes)
     : ConfigurationProvider, ISettingsSource, IDisposable
 {
@@ -26,17 +28,36 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
     private volatile SettingKeys? published;
     private volatile ILogger? logger;
 
+    // Whether the application has written a setting since the last change of the keys.
+    private volatile bool hasOwnSettings;
+
     // Not null while a test may still name other nodes.
     private IDisposable? following;
 
     /// <summary>Says why the application lacks the current settings: the cluster refuses to show them, or their JSON is invalid.</summary>
     public IEnumerable<string> FindProblems() => new[] { DescribeRefusal(), DescribeInvalidJson() }.OfType<string>();
 
-    public override bool TryGet(string key, out string? value) =>
-        base.TryGet(key, out value) || published?.Settings.TryGet(key, out value) == true;
+    public override void Set(string key, string? value)
+    {
+        lock (gate)
+        {
+            base.Set(key, value);
+            hasOwnSettings = true;
+        }
+    }
 
-    public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath) =>
-        base.GetChildKeys([.. published?.Settings.ChildrenOf(parentPath) ?? [], .. earlierKeys], parentPath);
+    /// <summary>The base class would search all settings for each section that an application binds.</summary>
+    public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
+    {
+        if (hasOwnSettings || published is not { } keys)
+        {
+            return base.GetChildKeys(earlierKeys, parentPath);
+        }
+
+        string[] children = [.. keys.Settings.ChildrenOf(parentPath), .. earlierKeys];
+        Array.Sort(children, ConfigurationKeyComparer.Instance);
+        return children;
+    }
 
     /// <summary>The client calls this method when the application starts, so the configuration is complete.</summary>
     /// <exception cref="InvalidOperationException">The settings of a <see cref="TestHost"/> are still missing, or invalid.</exception>
@@ -228,8 +249,9 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
 
             var keys = published ?? new SettingKeys(source.Prefix, source.ParseJson);
             hasChanged = keys.Update(snapshot, changes, warnings.Add);
+            Data = keys.Settings.Fork();
+            hasOwnSettings = false;
             published = keys;
-            Data = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
         }
 
         try

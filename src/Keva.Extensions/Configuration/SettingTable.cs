@@ -1,26 +1,28 @@
+using System.Collections.Immutable;
+
 namespace Keva.Extensions.Configuration;
 
 internal readonly record struct Setting(string Name, string? Value);
 
 /// <summary>
-/// Settings by their case-insensitive names. The cost of a change or of a read does not grow with the number of other settings. Any thread
+/// Settings by their case-insensitive names. The cost of a change or of a read hardly grows with the number of other settings. Any thread
 /// may use this class.
 /// </summary>
 internal sealed class SettingTable
 {
     private readonly Lock gate = new();
-    private readonly Dictionary<string, Setting> settings = new(StringComparer.OrdinalIgnoreCase);
+    private readonly ImmutableDictionary<string, string?>.Builder settings =
+        ImmutableDictionary.CreateBuilder<string, string?>(StringComparer.OrdinalIgnoreCase);
 
     // For each section and a colon, or for the empty text: the section's children, and how many settings each child contains.
     private readonly Dictionary<string, Dictionary<string, int>> children = new(StringComparer.OrdinalIgnoreCase);
 
-    public bool TryGet(string name, out string? value)
+    /// <summary>Returns the settings of this moment, without copying them. The result and the table change independently.</summary>
+    public IDictionary<string, string?> Fork()
     {
         lock (gate)
         {
-            var exists = settings.TryGetValue(name, out var setting);
-            value = setting.Value;
-            return exists;
+            return settings.ToImmutable().ToBuilder();
         }
     }
 
@@ -42,7 +44,7 @@ internal sealed class SettingTable
         {
             foreach (var (name, next) in changes)
             {
-                Setting? former = settings.TryGetValue(name, out var found) ? found : null;
+                Setting? former = settings.TryGetKey(name, out var spelling) ? new Setting(spelling, settings[name]) : null;
                 differs |= former.HasValue != next.HasValue || former?.Value != next?.Value;
                 if (former is { } old && old.Name != next?.Name)
                 {
@@ -66,7 +68,7 @@ internal sealed class SettingTable
             CountInSections(setting.Name, 1);
         }
 
-        settings[setting.Name] = setting;
+        settings[setting.Name] = setting.Value;
     }
 
     private void Remove(string name)

@@ -159,7 +159,7 @@ public sealed class SettingKeysTests
             {
                 var name = section is null ? child : $"{section}:{child}";
                 var lines = Below(name).ToList();
-                if (converter.Settings.TryGet(name, out var value))
+                if (converter.Settings.Fork().TryGetValue(name, out var value))
                 {
                     lines.Add($"{name}={value ?? "(null)"}");
                 }

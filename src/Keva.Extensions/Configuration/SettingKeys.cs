@@ -42,6 +42,7 @@ internal sealed class SettingKeys(string prefix, bool parsesJson = false)
             Replace(name, next);
             affected.UnionWith(former?.SettingNames ?? []);
             affected.UnionWith(next?.SettingNames ?? []);
+            affected.UnionWith(InheritedBy(name));
         }
 
         affected.Remove("");
@@ -132,16 +133,41 @@ internal sealed class SettingKeys(string prefix, bool parsesJson = false)
         }
     }
 
+    /// <summary>Returns the sections with this name or above it, the highest first.</summary>
+    private List<Section> PathTo(string name)
+    {
+        var bySpan = sections.GetAlternateLookup<ReadOnlySpan<char>>();
+        List<Section> path = sections.TryGetValue("", out var root) ? [root] : [];
+        foreach (var segment in name.AsSpan().Split(':'))
+        {
+            if (bySpan.TryGetValue(name.AsSpan()[..segment.End], out var section))
+            {
+                path.Add(section);
+            }
+        }
+
+        return path;
+    }
+
+    /// <summary>Returns the settings at or below this name that the JSON of higher keys gives.</summary>
+    private IEnumerable<string> InheritedBy(string name) => PathTo(name)
+        .Where(section => section.Name.Length < name.Length)
+        .SelectMany(static section => section.SettingNames)
+        .Where(setting => setting.StartsWith(name, StringComparison.OrdinalIgnoreCase) && setting.AsSpan(name.Length) is [] or [':', ..]);
+
     /// <summary>Of the sections that have this setting, the highest section spells its name, and the deepest gives its value.</summary>
     private Setting? Resolve(string name)
     {
-        var bySpan = sections.GetAlternateLookup<ReadOnlySpan<char>>();
-        var resolved = sections.GetValueOrDefault("")?.Find(name);
-        foreach (var segment in name.AsSpan().Split(':'))
+        Setting? resolved = null;
+        foreach (var section in PathTo(name))
         {
-            if (bySpan.TryGetValue(name.AsSpan()[..segment.End], out var section) && section.Find(name) is { } setting)
+            if (section.Find(name) is { } setting)
             {
                 resolved = new Setting(resolved?.Name ?? setting.Name, setting.Value);
+            }
+            else if (section.Hides(name))
+            {
+                resolved = null;
             }
         }
 
@@ -159,6 +185,12 @@ internal sealed class SettingKeys(string prefix, bool parsesJson = false)
         public bool IsInvalid { get; init; }
 
         public IEnumerable<string> SettingNames => Json is null ? [Name] : Json.Keys;
+
+        /// <summary>
+        /// Plain text replaces a whole section of a higher key, and a section replaces a plain value. Two sections merge instead.
+        /// </summary>
+        /// <param name="name">A setting at or below this section, which this section does not have.</param>
+        public bool Hides(string name) => Json is null ? !IsInvalid : name.Length == Name.Length;
 
         public Setting? Find(string name)
         {

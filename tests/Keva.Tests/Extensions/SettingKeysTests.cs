@@ -59,6 +59,21 @@ public sealed class SettingKeysTests
         Convert(new("app", parsesJson: true), ("app", """{"s":{"a":1,"b":1}}"""), ("app/s", """{"b":2,"c":2}"""), ("app/S/c", "3")));
 
     [Theory]
+    [InlineData("""{"F":{"Filter":1},"Fx":1}""", "false", "S:F=false S:Fx=1")]
+    [InlineData("""{"F":true,"Fx":1}""", """{"Filter":2}""", "S:F:Filter=2 S:Fx=1")]
+    public void A_value_and_a_section_replace_each_other_until_the_deeper_key_is_deleted(string higher, string deeper, string settings)
+    {
+        var converter = new SettingKeys("app/", parsesJson: true);
+        var before = Convert(converter, ("app/S", higher));
+
+        Change(converter, ("app/S/F", deeper));
+        Assert.Equal(settings, Describe(converter));
+
+        Change(converter, ("app/S/F", null));
+        Assert.Equal(before, Describe(converter));
+    }
+
+    [Theory]
     [InlineData("{secret")]
     [InlineData("""["secret\uD800"]""")]
     public void Invalid_JSON_stays_text_with_a_warning_that_hides_the_value(string text)

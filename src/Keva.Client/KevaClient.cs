@@ -176,7 +176,8 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         }
 
         var rights = requester.Access.MissingRights.Select(static right => $"The token has no right '{right}'.");
-        return (full ?? requester.Access.MissingRoom) is { } problem ? [problem, .. rights] : [.. rights];
+        var mirrors = requester.Access.Mirrors.Describe();
+        return (full ?? requester.Access.MissingRoom) is { } problem ? [problem, .. rights, .. mirrors] : [.. rights, .. mirrors];
     }
 
     /// <summary>

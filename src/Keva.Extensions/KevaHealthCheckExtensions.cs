@@ -1,5 +1,6 @@
 using Keva.Client;
 using Keva.Extensions;
+using Keva.Extensions.Configuration;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -12,8 +13,8 @@ public static class KevaHealthCheckExtensions
 
     /// <summary>
     /// Adds a check that a node can serve requests, and accepts the token of the application's <see cref="KevaClient"/>. If the token
-    /// has lacked a right in the last minute, if the store is full, or if a setting's JSON is invalid, the check reports
-    /// <see cref="HealthStatus.Degraded"/>. Never use it for a liveness probe.
+    /// has lacked a right in the last minute, if the store is full, if settings or mirrors are out of date, or if the settings do not fit
+    /// the application's options, the check reports <see cref="HealthStatus.Degraded"/>. Never use it for a liveness probe.
     /// </summary>
     /// <param name="builder">The health checks of the application.</param>
     /// <param name="name">The name of the check.</param>
@@ -37,11 +38,15 @@ public static class KevaHealthCheckExtensions
             builder.Services.AddKevaClient();
         }
 
+        var options = new OptionsCheck(builder.Services);
         return builder.Add(new HealthCheckRegistration(
             name,
             provider => new KevaHealthCheck(
                 ResolveClient(provider, clientName).WithTimeout(timeout ?? DefaultTimeout),
-                clientName is null ? provider.GetService<IConfiguration>() as IConfigurationRoot : null),
+                clientName is null ? provider.GetService<IConfiguration>() as IConfigurationRoot : null)
+            {
+                CheckOptions = configuration => options.FindProblems(configuration, provider),
+            },
             failureStatus,
             [.. tags ?? [], "keva"]));
     }

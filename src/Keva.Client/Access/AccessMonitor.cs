@@ -1,3 +1,4 @@
+using Keva.Client.Mirroring;
 using Keva.Client.Requests;
 using Microsoft.Extensions.Logging;
 
@@ -31,6 +32,8 @@ internal sealed partial class AccessMonitor(TokenSource token, TimeProvider cloc
     private bool isRefused;
 
     public FullStore Room { get; } = new();
+
+    public OutdatedMirrors Mirrors { get; } = new();
 
     /// <summary>Changes with the token. It is a secret, so use it only for comparisons.</summary>
     public string? Credentials => token.Header;

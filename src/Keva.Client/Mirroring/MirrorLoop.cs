@@ -74,7 +74,7 @@ internal sealed class MirrorLoop(Requester asker, string prefix, long maxBytes, 
             }
             catch (Exception) when (ended.IsCancellationRequested || requester.Ended.IsCancellationRequested)
             {
-                return;
+                break;
             }
             catch (KevaException exception) when (exception.Code is Compacted or BadRequest && restarts < MaxRestarts)
             {
@@ -94,10 +94,23 @@ internal sealed class MirrorLoop(Requester asker, string prefix, long maxBytes, 
                 }
 
                 restarts = 0;
-                observer.OnError(error);
+                Report(error);
                 await PauseAsync(error, credentials).ConfigureAwait(false);
             }
         }
+
+        requester.Access.Mirrors.Remove(this);
+    }
+
+    private void Report(KevaException error)
+    {
+        // The health check learns of a missing right by itself, and knows whether that right is optional.
+        if (published is not null && error.Right is null)
+        {
+            requester.Access.Mirrors.Add(this, prefix, error);
+        }
+
+        observer.OnError(error);
     }
 
     private async Task<(PrefixCopy Copy, string? Cursor)> LoadAsync()
@@ -209,6 +222,7 @@ internal sealed class MirrorLoop(Requester asker, string prefix, long maxBytes, 
             Volatile.Write(ref contactTicks, requester.Clock.GetUtcNow().UtcTicks);
         }
 
+        requester.Access.Mirrors.Remove(this);
         observer.OnSnapshot(snapshot, published == copy ? changes : null);
         published = copy;
     }

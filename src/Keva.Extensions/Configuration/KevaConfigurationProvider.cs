@@ -34,8 +34,8 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
     // Not null while a test may still name other nodes.
     private IDisposable? following;
 
-    /// <summary>Says why the application lacks the current settings: the cluster refuses to show them, or their JSON is invalid.</summary>
-    public IEnumerable<string> FindProblems() => new[] { DescribeRefusal(), DescribeInvalidJson() }.OfType<string>();
+    /// <summary>Says why the application lacks the current settings: they cannot be read, or their JSON is invalid.</summary>
+    public IEnumerable<string> FindProblems() => new[] { DescribeLastError(), DescribeInvalidJson() }.OfType<string>();
 
     public override void Set(string key, string? value)
     {
@@ -173,9 +173,7 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
         return mayLackAddress ? $"{DescribeError(error)} {AddressAdvice}" : DescribeError(error);
     }
 
-    private string? DescribeRefusal() => Volatile.Read(ref current)?.LastError is KevaException { Status: 401 or 403 } refusal
-        ? $"The settings below '{source.Prefix}' cannot be read: {refusal.Message}"
-        : null;
+    private string? DescribeLastError() => Volatile.Read(ref current)?.LastError is { } error ? DescribeError(error) : null;
 
     private string? DescribeInvalidJson()
     {

@@ -9,6 +9,11 @@ namespace Keva.Extensions.DataProtection;
 /// Stores the keys of ASP.NET's data protection, and their revocations. Each data protection key and each revocation is stored under its
 /// own Keva key, which is written only once.
 /// </summary>
+/// <remarks>
+/// If ASP.NET finds no usable key, it creates one, stores it, reads all keys again, and uses the newest for about a day. So instances that
+/// start together would each use a key that some of the others do not know. Such a key is therefore named after the elements that the
+/// instance has just read. Only one of the instances can store under that name, and the others find its key in their next read.
+/// </remarks>
 internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDeletableXmlRepository
 {
     private const int MaxNameLength = 200;
@@ -20,18 +25,41 @@ internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDel
     /// </summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>ASP.NET stores its key right after its read. A later key is the application's own decision, and is always stored.</summary>
+    private static readonly TimeSpan MaxTimeAfterRead = TimeSpan.FromMinutes(1);
+
     private readonly KevaClient reader = CreateReader(client, prefix);
     private readonly KevaClient writer = client.OnCallingThread();
     private readonly ClusterCircuitBreaker breaker = new(
         "data protection's requests", () => client.ListPageAsync(new KevaRange { Prefix = prefix, Limit = 1 }), client.Runtime.Clock);
 
+    // Null if this instance has stored an element since its last read.
+    private volatile Reading? lastRead;
+
     /// <summary>Throws if an element cannot be read. Skipping the element is not safe, because it may revoke a key.</summary>
-    public IReadOnlyCollection<XElement> GetAllElements() => [.. Read().Select(stored => stored.Element)];
+    public IReadOnlyCollection<XElement> GetAllElements()
+    {
+        var elements = Read();
+        var digest = SafeName.Of(string.Join('\n', elements.Select(static stored => stored.Key)), maxBytes: 0);
+        lastRead = new Reading($"{prefix}key-after-{digest}", writer.Runtime.Clock.GetTimestamp());
+        return [.. elements.Select(static stored => stored.Element)];
+    }
 
     public void StoreElement(XElement element, string friendlyName)
     {
         ArgumentNullException.ThrowIfNull(element);
-        Blocking.Wait(() => StoreAsync(element.ToString(SaveOptions.DisableFormatting), friendlyName));
+        var text = element.ToString(SaveOptions.DisableFormatting);
+        if (lastRead is { } read && writer.Runtime.Clock.GetElapsedTime(read.At) < MaxTimeAfterRead && IsKeyForNow(element))
+        {
+            // If the name is taken, another instance has stored the missing key.
+            Blocking.Wait(() => writer.TrySetAsync(read.NextKey, text, ifRevision: 0));
+        }
+        else
+        {
+            Blocking.Wait(() => StoreAsync(text, friendlyName));
+        }
+
+        lastRead = null;
     }
 
     public bool DeleteElements(Action<IReadOnlyCollection<IDeletableElement>> chooseElements)
@@ -59,6 +87,10 @@ internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDel
         client.DeclareRight($"write:{prefix}*");
         return client.WithTimeout(Timeout).OnCallingThread();
     }
+
+    /// <summary>A key that becomes active later needs no agreement, because all instances read it before they use it.</summary>
+    private static bool IsKeyForNow(XElement element) =>
+        element.Name == "key" && (DateTimeOffset?)element.Element("activationDate") <= (DateTimeOffset?)element.Element("creationDate");
 
     private List<StoredElement> Read() => Blocking.Wait(() => breaker.CallAsync(ReadAsync).AsTask());
 
@@ -92,6 +124,9 @@ internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDel
             key = $"{name}-{writer.Runtime.NewGuid()}";
         }
     }
+
+    /// <param name="NextKey">The Keva key for a data protection key that follows this read.</param>
+    private sealed record Reading(string NextKey, long At);
 
     private sealed record StoredElement(string Key, XElement Element) : IDeletableElement
     {

@@ -11,7 +11,7 @@ namespace Keva.AspNetCore.OutputCaching;
 /// </summary>
 internal sealed partial class KevaOutputCacheStore : IOutputCacheStore
 {
-    private const int MaxNameBytes = 2048;
+    private const int MaxTagBytes = 2048;
     private const int LargePageBytes = 16 * 1024;
 
     private static readonly TimeSpan MaxPageTime = TimeSpan.FromDays(180);
@@ -91,9 +91,10 @@ internal sealed partial class KevaOutputCacheStore : IOutputCacheStore
     public async ValueTask EvictByTagAsync(string tag, CancellationToken cancellationToken) =>
         await patient.DeleteAsync(TagKey(tag), cancellationToken).ConfigureAwait(false);
 
-    private string PageKey(string name) => $"{prefix}pages/{SafeName.Of(name, MaxNameBytes)}";
+    /// <summary>A page's name has the query and the headers by which it varies. These may be secrets, so the key has only a hash.</summary>
+    private string PageKey(string name) => $"{prefix}pages/{SafeName.Of(name, maxBytes: 0)}";
 
-    private string TagKey(string name) => $"{prefix}tags/{SafeName.Of(name, MaxNameBytes)}";
+    private string TagKey(string name) => $"{prefix}tags/{SafeName.Of(name, MaxTagBytes)}";
 
     private async Task<byte[]?> ReadAsync(string key, CancellationToken cancellation)
     {

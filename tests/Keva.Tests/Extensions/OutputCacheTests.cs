@@ -66,13 +66,13 @@ public sealed class OutputCacheTests(InProcessNode shared) : IClassFixture<InPro
         await store.SetAsync(name, [1], [name, ""], TimeSpan.MaxValue, default);
         await store.SetAsync("large", new byte[2 << 20], null, Hour, default);
         await store.SetAsync("damaged", [], ["tag"], Hour, default);
-        var whole = (await keva.GetAsync(prefix + "pages/damaged"))!.Value;
+        var (key, whole, _) = (await keva.ListAsync(prefix + "pages/").MaxByAsync(page => page.Revision))!;
 
         Assert.Equal([1], await store.GetAsync(name, default));
         Assert.Null(await store.GetAsync("large", default));
         for (var length = 0; length < whole.Length; length++)
         {
-            await keva.SetAsync(prefix + "pages/damaged", whole[..length]);
+            await keva.SetAsync(key, whole[..length]);
             Assert.Null(await store.GetAsync("damaged", default));
         }
     }
@@ -85,7 +85,16 @@ public sealed class OutputCacheTests(InProcessNode shared) : IClassFixture<InPro
         await store.SetAsync("tagged", new byte[(1 << 20) - 2], ["tag"], Hour, default);
         await store.SetAsync("largest", new byte[(1 << 20) - 2], null, Hour, default);
 
-        Assert.Equal(prefix + "pages/largest", (await keva.ListAsync(prefix).SingleAsync()).Key);
+        Assert.Single(await keva.ListAsync(prefix).ToListAsync());
+        Assert.NotNull(await store.GetAsync("largest", default));
+    }
+
+    [Fact]
+    public async Task The_key_of_a_page_hides_its_query()
+    {
+        await CreateStore().SetAsync("/news?api_key=secret", [1], null, Hour, default);
+
+        Assert.DoesNotContain("secret", (await keva.ListAsync(prefix).SingleAsync()).Key, StringComparison.Ordinal);
     }
 
     [Theory]

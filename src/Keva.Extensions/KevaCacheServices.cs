@@ -15,7 +15,8 @@ public static class KevaCacheServices
     /// <summary>
     /// Adds an <see cref="IDistributedCache"/> that stores its entries in Keva. It uses the <see cref="KevaClient"/> of the application,
     /// and adds that client if the application has none.
-    /// HybridCache and ASP.NET's session state use this cache without further configuration.
+    /// HybridCache and ASP.NET's session state use this cache without further configuration. Microsoft's HybridCache does not tell the
+    /// other instances about removals. For that, use the package <c>Keva.FusionCache</c>.
     /// </summary>
     public static IServiceCollection AddKevaCache(this IServiceCollection services) => services.AddKevaCache(static _ => { });
 

@@ -82,7 +82,20 @@ internal static class GuideDrivers
                 await http.DeleteAsync("/forecast/Oslo");
                 Console.WriteLine(await http.GetStringAsync("/forecast/Oslo")); // prints Sunny in Oslo
             }
-            while (!await keva.WaitForChangeAsync("cache/forecast/Oslo", 0, TimeSpan.FromSeconds(2)));
+            while (!await keva.ListAsync("cache/").AnyAsync(entry => entry.Key.EndsWith("forecast/Oslo")));
+            var forecast = await http.GetStringAsync("/forecast/Oslo");
+            await http.DeleteAsync("/forecast");
+            while (forecast == await http.GetStringAsync("/forecast/Oslo")) { }
+            Console.WriteLine("The tag is removed."); // prints The tag is removed.
+            """,
+        ["Use Microsoft's HybridCache"] = """
+            var cache = app.Services.GetRequiredService<Microsoft.Extensions.Caching.Hybrid.HybridCache>();
+            do
+            {
+                await cache.SetAsync("hybrid", "stored");
+            }
+            while (!await keva.WaitForChangeAsync("cache/hybrid", 0, TimeSpan.FromSeconds(2)));
+            Console.WriteLine("HybridCache stores its entry."); // prints HybridCache stores its entry.
             """,
         ["Use the cache directly"] = """
             while (!(await http.PutAsync("/motto/Onward", null)).IsSuccessStatusCode) { }
@@ -105,9 +118,9 @@ internal static class GuideDrivers
         ["Use several clusters"] = """
             Console.WriteLine($"order {await (await http.PostAsync("/orders", null)).Content.ReadAsStringAsync()}"); // prints order 1
             """,
-        ["Share the values, too"] = """
+        ["Use only the backplane"] = """
             var cache = app.Services.GetRequiredService<IFusionCache>();
-            Console.WriteLine($"shares its values: {cache.HasDistributedCache && cache.HasBackplane}"); // prints shares its values: True
+            Console.WriteLine($"has a backplane: {cache.HasBackplane}"); // prints has a backplane: True
             """,
     };
 }

@@ -23,6 +23,18 @@ public sealed class HybridCacheTests(InProcessNode shared) : IClassFixture<InPro
         await InProcessNode.UntilAsync(async () => await ReadAsync(other, fresh: "new") == "new");
     }
 
+    [Fact]
+    public async Task A_tuple_reaches_another_instance_whole()
+    {
+        await using var one = CreateInstance();
+        await using var other = CreateInstance();
+
+        await one.GetRequiredService<HybridCache>().SetAsync("tuple", ("Oslo", 17), ForAnHour);
+
+        var read = await other.GetRequiredService<HybridCache>().GetOrCreateAsync("tuple", _ => ValueTask.FromResult(("missing", 0)));
+        Assert.Equal(("Oslo", 17), read);
+    }
+
     private static ValueTask<string> ReadAsync(ServiceProvider instance, string fresh) =>
         instance.GetRequiredService<HybridCache>().GetOrCreateAsync("Oslo", _ => ValueTask.FromResult(fresh), ForAnHour, ["forecasts"]);
 
@@ -30,7 +42,11 @@ public sealed class HybridCacheTests(InProcessNode shared) : IClassFixture<InPro
     {
         var services = new ServiceCollection();
         services.AddKevaClient(shared.Node.Address).AddKevaCache(cache => cache.Timeout = TimeSpan.FromMinutes(1));
-        services.AddFusionCache().WithSystemTextJsonSerializer().WithRegisteredDistributedCache().WithKevaBackplane().AsHybridCache();
+        services.AddFusionCache()
+            .WithSystemTextJsonSerializer(new() { IncludeFields = true })
+            .WithRegisteredDistributedCache()
+            .WithKevaBackplane()
+            .AsHybridCache();
         return services.BuildServiceProvider();
     }
 }

@@ -149,9 +149,10 @@ internal sealed class KevaCache : IBufferDistributedCache, IObservableCache
     {
         ArgumentNullException.ThrowIfNull(key);
         var stored = await reads.CallAsync(() => LoadAsync(keys.KeyOf(key), token)).ConfigureAwait(false);
-        if (stored is not null && CacheEntry.Read(stored.Value) is { } entry && TakeRenewal(stored, entry.Lifetime) is { } left)
+        if (stored is not null && CacheEntry.Read(stored.Value) is { } entry && IsRenewalDue(stored, entry.Lifetime))
         {
-            await writes.CallAsync(() => RenewAsync(stored, left, token)).ConfigureAwait(false);
+            // A reader's renewal may be running. But that renewal can fail, and this caller relies on the result.
+            await writes.CallAsync(() => RenewAsync(stored, entry.Lifetime, token)).ConfigureAwait(false);
         }
     }
 
@@ -207,9 +208,9 @@ internal sealed class KevaCache : IBufferDistributedCache, IObservableCache
             return null;
         }
 
-        if (TakeRenewal(stored, entry.Lifetime) is { } left)
+        if (IsRenewalDue(stored, entry.Lifetime))
         {
-            await RenewForReaderAsync(stored, left, token).ConfigureAwait(false);
+            await RenewForReaderAsync(stored, entry.Lifetime, token).ConfigureAwait(false);
         }
 
         return entry.Value;
@@ -246,35 +247,46 @@ internal sealed class KevaCache : IBufferDistributedCache, IObservableCache
         return tail?.Revision == stored.Revision ? stored with { Value = SplitEntry.Join(stored.Value, tail.Value) } : null;
     }
 
-    private async Task<bool> RenewAsync(KevaEntry stored, TimeSpan left, CancellationToken token)
+    private async Task<bool> RenewAsync(KevaEntry stored, CacheLifetime lifetime, CancellationToken token)
     {
+        // Only an entry with a sliding expiration is renewed, and such an entry has a time to live.
+        var now = clock.GetUtcNow();
+        var left = lifetime.TtlAt(now)!.Value;
         if (SplitEntry.IsNeededFor(stored.Value))
         {
             await client.TryTouchAsync(keys.TailOf(stored.Key), left, stored.Revision, token).ConfigureAwait(false);
         }
 
-        return await client.TryTouchAsync(stored.Key, left, stored.Revision, token).ConfigureAwait(false);
+        var isRenewed = await client.TryTouchAsync(stored.Key, left, stored.Revision, token).ConfigureAwait(false);
+        if (isRenewed)
+        {
+            renewals.OnRenewed(stored.Key, stored.Revision, now);
+        }
+
+        return isRenewed;
     }
 
-    private async Task RenewForReaderAsync(KevaEntry stored, TimeSpan left, CancellationToken token)
+    private async Task RenewForReaderAsync(KevaEntry stored, CacheLifetime lifetime, CancellationToken token)
     {
+        if (!renewals.TryBegin(stored.Key))
+        {
+            return;
+        }
+
         try
         {
-            await writes.CallAsync(() => RenewAsync(stored, left, token)).ConfigureAwait(false);
+            await writes.CallAsync(() => RenewAsync(stored, lifetime, token)).ConfigureAwait(false);
         }
         catch (KevaException)
         {
-            // The read itself has succeeded, so do not report the failed renewal to the caller.
+            // The read itself has succeeded, so do not report the failed renewal to the caller. The next access tries again.
+        }
+        finally
+        {
+            renewals.End(stored.Key);
         }
     }
 
-    /// <summary>
-    /// Returns the new time to live if the entry is due for a renewal, and notes the renewal. Returns null if it is not
-    /// due, which is the usual case.
-    /// </summary>
-    private TimeSpan? TakeRenewal(KevaEntry stored, CacheLifetime lifetime)
-    {
-        var now = clock.GetUtcNow();
-        return renewals.TryBegin(stored.Key, stored.Revision, lifetime, now) ? lifetime.TtlAt(now) : null;
-    }
+    private bool IsRenewalDue(KevaEntry stored, CacheLifetime lifetime) =>
+        renewals.IsDue(stored.Key, stored.Revision, lifetime, clock.GetUtcNow());
 }

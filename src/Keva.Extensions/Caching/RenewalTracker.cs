@@ -11,22 +11,27 @@ internal sealed class RenewalTracker
     private const int MaxCount = 50_000;
 
     private readonly ConcurrentDictionary<string, (long Revision, DateTimeOffset At)> latest = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, bool> running = new(StringComparer.Ordinal);
 
-    /// <summary>Returns whether to renew the entry now. If so, notes the renewal.</summary>
-    public bool TryBegin(string key, long revision, CacheLifetime lifetime, DateTimeOffset now)
+    public bool IsDue(string key, long revision, CacheLifetime lifetime, DateTimeOffset now)
     {
         var renewed = latest.TryGetValue(key, out var known) && known.Revision == revision ? known.At : lifetime.Begun;
-        if (!lifetime.IsRenewalDue(renewed, now))
-        {
-            return false;
-        }
+        return lifetime.IsRenewalDue(renewed, now);
+    }
 
+    /// <summary>Notes a renewal that the cluster has confirmed.</summary>
+    public void OnRenewed(string key, long revision, DateTimeOffset began)
+    {
         if (latest.Count >= MaxCount)
         {
             latest.Clear();
         }
 
-        latest[key] = (revision, now);
-        return true;
+        latest[key] = (revision, began);
     }
+
+    /// <summary>Lets only one of the concurrent readers of an entry renew it. That reader must call <see cref="End"/>.</summary>
+    public bool TryBegin(string key) => running.TryAdd(key, value: true);
+
+    public void End(string key) => running.TryRemove(key, out _);
 }

@@ -205,6 +205,30 @@ public sealed class KevaCacheTests : IAsyncLifetime
         Assert.Equal(2, calls);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_access_after_a_failed_renewal_renews_the_entry(bool refreshes)
+    {
+        await place.Cache.SetAsync("a", Value, new() { SlidingExpiration = TimeSpan.FromSeconds(10) });
+        place.Pass(TimeSpan.FromSeconds(9));
+        var calls = 0;
+        place.Store.Before = () =>
+        {
+            place.Store.Failure = ++calls == 2 ? new KevaFailure(KevaError.Forbidden, "You may not.") : null;
+            return Task.CompletedTask;
+        };
+
+        var failure = await Record.ExceptionAsync(AccessAsync);
+        await AccessAsync();
+        place.Pass(TimeSpan.FromSeconds(9));
+
+        Assert.Equal(refreshes, failure is not null);
+        Assert.Equal(Value, await place.Cache.GetAsync("a"));
+
+        Task AccessAsync() => refreshes ? place.Cache.RefreshAsync("a") : place.Cache.GetAsync("a");
+    }
+
     [Fact]
     public async Task A_read_returns_even_if_its_renewal_hangs()
     {

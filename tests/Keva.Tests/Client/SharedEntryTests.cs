@@ -243,10 +243,11 @@ public sealed class SharedEntryTests
     private static string Describe(KevaTransactionResult result) => $"{result.Succeeded} at {result.Revision}: "
         + string.Join(", ", result.Results.Select(entry => $"{entry} {Convert.ToHexString(entry?.Value.ToArray() ?? [])}"));
 
+    /// <summary>The two sites write at different moments, so the times to live are compared in hours.</summary>
     private static async Task<string[]> DescribeKeysAsync(KevaClient keva) =>
     [
         .. (await keva.ListPageAsync(new KevaRange { WithValues = true })).Keys
-            .Select(key => $"{key.Key} {Convert.ToHexString(key.Value.Span)} {key.Revision} {key.Version} {key.TimeToLive}"),
+            .Select(key => $"{key.Key} {Convert.ToHexString(key.Value.Span)} {key.Revision} {key.Version} {key.TimeToLive?.TotalHours:0}"),
     ];
 
     private static string[] PathsOf(BatchSite site) => [.. site.Batches.Select(batch => batch.Path)];

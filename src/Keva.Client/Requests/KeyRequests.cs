@@ -63,7 +63,7 @@ internal sealed class KeyRequests(Requester requester, string extraQuery = "")
             Calls = CallsOf(waited),
         };
         var answer = await requester.AskAsync(request, cancellation).ConfigureAwait(false);
-        if (answer.Status != 200)
+        if (!HasFoundKey(answer))
         {
             return null;
         }
@@ -140,7 +140,7 @@ internal sealed class KeyRequests(Requester requester, string extraQuery = "")
             NeedsIdempotencyKey = true,
             Calls = CallsOf(waited),
         };
-        return (await requester.AskAsync(request, cancellation, PreconditionFailed).ConfigureAwait(false)).Status == 200;
+        return HasFoundKey(await requester.AskAsync(request, cancellation, PreconditionFailed).ConfigureAwait(false));
     }
 
     /// <summary>Returns whether the key exists and has this revision.</summary>
@@ -155,15 +155,23 @@ internal sealed class KeyRequests(Requester requester, string extraQuery = "")
         };
         try
         {
-            return (await requester.AskAsync(request, cancellation, PreconditionFailed).ConfigureAwait(false)).Status == 200;
+            return HasFoundKey(await requester.AskAsync(request, cancellation, PreconditionFailed).ConfigureAwait(false));
         }
         catch (KevaException refusal) when (refusal.Code == "store_full" && !mayRepeat)
         {
             // Only the idempotency record needs capacity. A renewal that happens twice does less harm than a key that expires too early.
             request = request with { NeedsIdempotencyKey = false };
-            return (await requester.AskAsync(request, cancellation, PreconditionFailed).ConfigureAwait(false)).Status == 200;
+            return HasFoundKey(await requester.AskAsync(request, cancellation, PreconditionFailed).ConfigureAwait(false));
         }
     }
+
+    /// <summary>A status that no node sends must not pass for a missing key.</summary>
+    private static bool HasFoundKey(NodeAnswer answer) => answer.Status switch
+    {
+        200 => true,
+        204 or PreconditionFailed => false,
+        _ => throw KevaJson.NotReadable(null),
+    };
 
     private static long ParseRevision(NodeAnswer answer) => KevaJson.Read(answer.Body.Span, KevaJson.Default.RevisionMessage).Revision;
 

@@ -185,7 +185,12 @@ internal sealed class NodeConnections : IDisposable
             return answer with { Body = await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false) };
         }
 
-        var body = GC.AllocateUninitializedArray<byte>(checked((int)length));
+        if (length > Array.MaxLength)
+        {
+            throw new IOException("the answer is too long");
+        }
+
+        var body = GC.AllocateUninitializedArray<byte>((int)length);
         var stream = await response.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false);
         await stream.ReadExactlyAsync(body, cancellation).ConfigureAwait(false);
         return answer with { Body = body };
@@ -306,6 +311,10 @@ internal sealed class NodeConnections : IDisposable
         {
             // A 503 is exempt: a node that is still loading knows no cluster, and its refusal is true in any cluster.
             problem = new HttpRequestException("another process has taken over this address");
+        }
+        else if (AnswerFraming.FindProblem(response) is { } malformed)
+        {
+            problem = new HttpRequestException(malformed);
         }
 
         if (problem is not null)

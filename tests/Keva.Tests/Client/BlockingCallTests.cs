@@ -31,6 +31,11 @@ public sealed class BlockingCallTests
         Head + "Content-Length: 9999999999\r\n\r\nhello",
         Head + "Content-Length: -5\r\n\r\nhello",
         Head + "Transfer-Encoding: chunked\r\n\r\nxyz\r\n",
+        Head + "Transfer-Encoding: chunked\r\n\r\n2\r\nhello\r\n0\r\n\r\n",
+        Head + "Transfer-Encoding: chunked\r\nContent-Length: 2\r\n\r\n5\r\nhello\r\n0\r\n\r\n",
+        Head + "Content-Length: 2\r\nContent-Length: 5\r\n\r\nhello",
+        Head + "Content-Encoding: gzip\r\nContent-Length: 5\r\n\r\nhello",
+        Head.Replace("200 OK", "302 Found", StringComparison.Ordinal) + "Content-Length: 0\r\n\r\n",
         Head + "Content-Length: 50\r\n\r\nhello",
         Head + "no header\r\n\r\n",
         Head + new string('x', 100_000),
@@ -128,6 +133,17 @@ public sealed class BlockingCallTests
         await using var client = new KevaClient(new KevaClientOptions { Addresses = server.Url, Timeout = TimeSpan.FromMilliseconds(200) });
 
         Assert.Equal(KevaException.NoAnswer, Assert.Throws<KevaException>(() => Result(client.OnCallingThread().GetAsync("a"))).Code);
+    }
+
+    /// <summary>A blocking call takes this way, too, if it is so slow that the client sends a copy of the request.</summary>
+    [Theory]
+    [MemberData(nameof(ForeignResponses))]
+    public async Task A_response_from_a_foreign_server_fails_an_asynchronous_call_too(string answer)
+    {
+        using var server = new ScriptedServer(answer, answersPerConnection: 1);
+        await using var client = new KevaClient(new KevaClientOptions { Addresses = server.Url, Timeout = TimeSpan.FromMilliseconds(200) });
+
+        Assert.Equal(KevaException.NoAnswer, (await Assert.ThrowsAsync<KevaException>(() => client.GetAsync("a"))).Code);
     }
 
     [Fact]

@@ -45,11 +45,13 @@ internal sealed class BlockingConnection(TimedConnection connection, Stream stre
         Write(request);
         var (status, isHttp11) = reader.ReadStatus();
         var response = new HttpResponseMessage((HttpStatusCode)status) { RequestMessage = request };
-        var headers = new List<(string Name, string Value)>();
+        var contentHeaders = new List<(string Name, string Value)>();
         while (reader.ReadHeader() is { } header)
         {
-            headers.Add(header);
-            response.Headers.TryAddWithoutValidation(header.Name, header.Value);
+            if (!response.Headers.TryAddWithoutValidation(header.Name, header.Value))
+            {
+                contentHeaders.Add(header);
+            }
         }
 
         var length = ParseLength(ValueOf("Content-Length"));
@@ -57,10 +59,15 @@ internal sealed class BlockingConnection(TimedConnection connection, Stream stre
         var hasBody = request.Method != HttpMethod.Head
             && response.StatusCode is not (HttpStatusCode.NoContent or HttpStatusCode.NotModified);
         response.Content = new ByteArrayContent(hasBody ? ReadBody(isChunked, length) : []);
+        foreach (var (name, value) in contentHeaders)
+        {
+            response.Content.Headers.TryAddWithoutValidation(name, value);
+        }
+
         IsKeptAlive = isHttp11 && response.Headers.ConnectionClose != true && (!hasBody || isChunked || length is not null);
         return response;
 
-        string? ValueOf(string name) => headers.Find(header => header.Name.Equals(name, StringComparison.OrdinalIgnoreCase)).Value;
+        string? ValueOf(string name) => contentHeaders.Find(header => header.Name.Equals(name, StringComparison.OrdinalIgnoreCase)).Value;
     }
 
     public void Dispose() => stream.Dispose();

@@ -101,7 +101,10 @@ internal sealed class ResponseReader(Stream stream)
 
             CheckLength(body.Length + length);
             body.Write(ReadBody(length));
-            _ = ReadLine();
+            if (ReadLine().Length > 0)
+            {
+                throw new IOException("a chunk of the answer is longer than it says");
+            }
         }
     }
 

@@ -123,6 +123,7 @@ internal sealed class SerializabilityChecker(TransactionHistory history, IEnumer
     private WatchEvent? Apply(TransactionStep step, Cell cell)
     {
         var exists = cell.Version != default;
+        Require(exists || !step.KeepsLifetime, "transactions: a set that keeps a lifetime creates no key", $"{cell.Key} has come back");
         var keepsLifetime = exists && (step.KeepsLifetime || step.Kind == StepKind.Increment);
         if (step.Kind is StepKind.Set or StepKind.Increment && !keepsLifetime)
         {

@@ -151,11 +151,14 @@ internal sealed class TransactionClients(
                 [Set(keys[1])],
                 [TransactionStep.Get(first), TransactionStep.Get(second)]),
             < 9 => new Transaction(
-                [Condition.Exists(Bytes(keys[2]))], [Set(keys[0]), DrawStep(keys[1])], [Set(keys[1]), DrawStep(keys[3])]),
+                [Condition.Exists(Bytes(keys[2]))], [Set(keys[0]), DrawForBranch(keys[1])], [Set(keys[1]), DrawForBranch(keys[3])]),
             _ => new Transaction([], [Set(keys[0]), .. keys[1..random.Between(2, 5)].Select(DrawStep)], []),
         };
         return random.Chance(0.5) ? Repeatable(transaction) : transaction;
     }
+
+    // If both branches write, a node refuses a set that keeps the lifetime of a key without a condition.
+    private TransactionStep DrawForBranch(string key) => DrawStep(key) with { KeepsLifetime = false };
 
     private TransactionStep DrawStep(string key) => random.Below(7) switch
     {
@@ -205,7 +208,9 @@ internal sealed class TransactionClients(
         var outcome = await caller.CallAsync(services => CallAsync(services, request.Transaction), new WriteOutcome { Error = NoAnswer });
         var answer = outcome.Error is null ? AnswerOf(request.Transaction, outcome) : null;
         cluster.Log($"{request}: {answer?.ToString() ?? outcome.Error!.Message}");
-        if (outcome.Error is { Error: not KevaError.NoSession } failure)
+        var keepsLifetime = request.Transaction.Then.Any(step => step.KeepsLifetime);
+        var isFinal = outcome.Error?.Error == KevaError.NoSession || (keepsLifetime && outcome.Error?.Error == KevaError.NotFound);
+        if (outcome.Error is { } failure && !isFinal)
         {
             Require(
                 failure.Error is KevaError.OutcomeUnknown or KevaError.NoLeader or KevaError.Busy or KevaError.Stopping or KevaError.Joining

@@ -26,9 +26,15 @@ internal sealed class CheckedStore(IKeyStore store, WritePreparer writes, Reques
             return Task.FromResult(WriteOutcome.Failed(failure));
         }
 
+        if (request.Command is Transaction transaction && KeptLifetimes.MayCreateKey(transaction))
+        {
+            return WriteGuardedAsync(request, transaction);
+        }
+
         if (request.Command is WriteBatch batch)
         {
-            request = request with { Command = batch.Skip(call => !rules.AllowsInBatch(call)) };
+            // The calls of a batch enter the log as they are. The client sends a skipped call again, as a transaction.
+            request = request with { Command = batch.Skip(call => !rules.AllowsInBatch(call) || KeptLifetimes.MayCreateKey(call)) };
         }
 
         return writes.WriteAsync(request);
@@ -58,4 +64,7 @@ internal sealed class CheckedStore(IKeyStore store, WritePreparer writes, Reques
         rules.CheckPrefix(prefix.Span) is { } failure
             ? Task.FromResult(MergedWatch.Refused(failure))
             : store.WatchGroupsAsync(prefix, since, cancellation);
+
+    private Task<WriteOutcome> WriteGuardedAsync(WriteRequest request, Transaction transaction) =>
+        KeptLifetimes.RunAsync(transaction, guarded => WriteAsync(request with { Command = guarded }));
 }

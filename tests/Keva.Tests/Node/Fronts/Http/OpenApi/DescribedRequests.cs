@@ -66,6 +66,7 @@ internal static class DescribedRequests
         new("PUT", Key, 200, "v", ("If-Match", "*")),
         new("PUT", Key, 415, "v", ("Content-Encoding", "gzip")),
         new("PUT", Key, 403, "v", Foreign),
+        new("PUT", StorageEndpoint.PathPrefix + "none?ttl=keep", 404, "v"),
         new("GET", "/v1/storage/keys?values=true&consistency=stale", 200),
         new("GET", "/v1/storage/keys?delimiter=/", 200),
         new("GET", "/v1/storage/keys?limit=0", 400),

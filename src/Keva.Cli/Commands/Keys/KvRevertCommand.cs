@@ -13,6 +13,7 @@ internal static class KvRevertCommand
         back. This is an ordinary write, which makes a new version. If the key was created with its present value, and has no other
         value, the revert deletes the key; in a terminal, it asks first. Exits with 4 if the version is not kept, and with 5 if somebody
         else has changed the key meanwhile.
+        An existing key keeps its expiry. A deleted key comes back without an expiry, and an expired key comes back only with --to.
         Example:
           keva kv revert settings/price
           keva kv revert settings/price --to 42 --if-revision 57

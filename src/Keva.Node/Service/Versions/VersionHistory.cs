@@ -13,7 +13,7 @@ namespace Keva.Node.Service.Versions;
 /// <param name="keys">The store with the client's rights.</param>
 /// <param name="unguarded">The store without any check of rights.</param>
 /// <param name="token">Null if the client has all rights.</param>
-internal sealed class VersionHistory(IKeyStore keys, IKeyStore unguarded, AccessToken? token, Func<VersionRules> rules)
+internal sealed class VersionHistory(IKeyStore keys, IKeyStore unguarded, AccessToken? token, Func<VersionRules> rules, TimeProvider clock)
 {
     private const int MaxPageBytes = 4 << 20;
 
@@ -26,9 +26,15 @@ internal sealed class VersionHistory(IKeyStore keys, IKeyStore unguarded, Access
 
     private static readonly KevaFailure HasChanged = new(KevaError.PreconditionFailed, "The key has changed meanwhile; nothing was done.");
 
+    private static readonly KevaFailure HasExpired = new(
+        KevaError.BadRequest,
+        "The key has expired, and would come back without an expiry; nothing was done. If you want that, name one of its versions.");
+
     public Task<HistoryPage> ReadAsync(HistoryQuery query) => query.IsPrefix ? ReadPrefixAsync(query) : ReadKeyAsync(query);
 
-    /// <summary>Writes the value of a version again, or deletes the key if the version is a deletion.</summary>
+    /// <summary>
+    /// Writes the value of a version again, or deletes the key if the version is a deletion. An existing key keeps its lifetime.
+    /// </summary>
     /// <param name="revision">The revision of the version, or <see cref="HistoryQuery.Previous"/>.</param>
     /// <param name="isExpected">Whether the key may be changed if it has this history.</param>
     public async Task<(KeyVersion? Target, WriteOutcome Outcome)> RevertAsync(
@@ -52,6 +58,17 @@ internal sealed class VersionHistory(IKeyStore keys, IKeyStore unguarded, Access
         }
 
         var step = target!.Kind == KeyChangeKind.Set ? TransactionStep.Set(key, target.Value) : TransactionStep.Delete(key);
+        if (step.Kind == StepKind.Set && page.Current != 0)
+        {
+            var present = await unguarded.ListAsync(new KeyRange { Prefix = key, Limit = 1 });
+            if (present.Keys is not [var listed] || listed.ModRevision != page.Current)
+            {
+                return (target, WriteOutcome.Failed(present.Error ?? HasChanged));
+            }
+
+            step = WithLifetimeOf(listed, step);
+        }
+
         var outcome = await keys.TransactAsync(new Transaction([Condition.RevisionIs(key, page.Current)], [step], []), routing);
         if (outcome is { Error: null, Transaction.Succeeded: false })
         {
@@ -119,6 +136,18 @@ internal sealed class VersionHistory(IKeyStore keys, IKeyStore unguarded, Access
     private static bool IsOnPage(KeyVersion version, HistoryQuery query) =>
         query.After is null || NewestFirst.Compare(version, query.After) > 0;
 
+    /// <summary>A revert must not raise the command version. So in an older cluster, the set names the time that is left.</summary>
+    private TransactionStep WithLifetimeOf(ListedKey present, TransactionStep set)
+    {
+        if (keys.View.CommandVersion >= CommandVersions.KeptLifetimes)
+        {
+            return set with { KeepsLifetime = true };
+        }
+
+        var timeLeft = present.EndsAt is { } end ? Math.Max(1, (long)(end - clock.GetUtcNow()).TotalMilliseconds) : 0;
+        return set with { TimeToLive = timeLeft, Session = present.Session };
+    }
+
     /// <summary>
     /// Finds the version to which a revert returns: the last value that differs from the present one. Only if the key has no other value,
     /// and was created with the present one, that version is a deletion.
@@ -179,6 +208,11 @@ internal sealed class VersionHistory(IKeyStore keys, IKeyStore unguarded, Access
 
         all.Sort(NewestFirst);
         var isDeleted = !read.Found && all.Count > 0 && all[0].Kind != KeyChangeKind.Set;
+        if (query.Revision == HistoryQuery.Previous && isDeleted && all[0].Kind == KeyChangeKind.Ended)
+        {
+            return new HistoryPage(HasExpired);
+        }
+
         var (previous, error) = await FindPreviousAsync(all, read);
         if (error is not null)
         {

@@ -76,7 +76,7 @@ public sealed class PrefixHistoryTests
 
     private static async Task<List<KeyVersion>> ListAsync(LocalStore store, string prefix, bool onlyDeleted, int limit)
     {
-        var history = new VersionHistory(store, store, token: null, () => store.State.Spaces.VersionRules);
+        var history = new VersionHistory(store, store, token: null, () => store.State.Spaces.VersionRules, TimeProvider.System);
         var query = new HistoryQuery(Encoding.UTF8.GetBytes(prefix), IsPrefix: true) { OnlyDeleted = onlyDeleted, Limit = limit };
         var versions = new List<KeyVersion>();
         HistoryPage page;

@@ -32,8 +32,9 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     public const string TelemetryName = "Keva.Client";
 
     /// <summary>
-    /// Pass this value as the <c>ttl</c> of a set to leave the key's deadline and its session as they are. A new key does not expire. The
-    /// first use in a cluster from before release 1.3 raises its command version, so the nodes can no longer be downgraded.
+    /// Pass this value as the <c>ttl</c> of a set to leave the key's deadline and its session as they are. If the key does not exist,
+    /// the call writes nothing, and throws a <see cref="KevaException"/> with the code <c>not_found</c>. The first use in a cluster from
+    /// before release 1.3 raises its command version, so the nodes can no longer be downgraded.
     /// </summary>
     /// <example><code>await keva.SetAsync("login/42", "ann", KevaClient.KeepTimeToLive);</code></example>
     public static readonly TimeSpan KeepTimeToLive = TimeSpan.MinValue;
@@ -216,8 +217,15 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
 
     /// <inheritdoc cref="SetAsync(string, string, TimeSpan?, CancellationToken)"/>
     public Task<long> SetAsync(
-        string key, ReadOnlyMemory<byte> value, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
-        writes?.For(key).SetAsync(key, value, ttl, cancellationToken) ?? keys.SetAsync(key, value, ttl, cancellationToken);
+        string key, ReadOnlyMemory<byte> value, TimeSpan? ttl = null, CancellationToken cancellationToken = default)
+    {
+        if (ttl == KeepTimeToLive)
+        {
+            return KeyUpdate.ReplaceAsync(this, key, value, cancellationToken);
+        }
+
+        return writes?.For(key).SetAsync(key, value, ttl, cancellationToken) ?? keys.SetAsync(key, value, ttl, cancellationToken);
+    }
 
     /// <summary>Sets a key only if its revision is still <paramref name="ifRevision"/>.</summary>
     /// <param name="key">The key.</param>
@@ -368,8 +376,8 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         new VersionRequests(requester).ListAsync(VersionRequests.OfPrefix(prefix), cancellationToken);
 
     /// <summary>
-    /// Returns a key to one of its versions, with an ordinary conditional write. The key gets no time to live. If the version is a
-    /// deletion, the call deletes the key.
+    /// Returns a key to one of its versions, with an ordinary conditional write. An existing key keeps its deadline and its
+    /// session, and a deleted key comes back without a time to live. If the version is a deletion, the call deletes the key.
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="toRevision">
@@ -379,7 +387,10 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// <param name="ifRevision">The revision of the key's last change or deletion; 0 if the key must not exist, and null for any.</param>
     /// <param name="cancellationToken">Cancels the call. The write may still happen.</param>
     /// <returns>The revision of the change. If somebody else was faster, nothing is changed and the result is null.</returns>
-    /// <exception cref="KevaException"><c>not_versioned</c>, or <c>not_found</c> if the cluster does not keep that version.</exception>
+    /// <exception cref="KevaException">
+    /// <c>not_versioned</c>; <c>not_found</c> if the cluster does not keep that version; <c>bad_request</c> if the key has expired, and
+    /// <paramref name="toRevision"/> is null.
+    /// </exception>
     public async Task<long?> TryRevertAsync(
         string key, long? toRevision = null, long? ifRevision = null, CancellationToken cancellationToken = default)
     {
@@ -387,13 +398,29 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         return plan.IsAt(ifRevision) ? await WriteVersionAsync(key, plan, cancellationToken).ConfigureAwait(false) : null;
     }
 
+    /// <inheritdoc cref="KeyRequests.GetWithLifetimeAsync"/>
+    internal Task<KevaEntry?> GetWithLifetimeAsync(string key, CancellationToken cancellation) =>
+        reads?.For(key).GetWithLifetimeAsync(key, cancellation) ?? keys.GetWithLifetimeAsync(key, cancellation);
+
     /// <summary>Returns the revision of the change; null if the key has changed since the plan was made.</summary>
     internal async Task<long?> WriteVersionAsync(string key, RevertPlan plan, CancellationToken cancellationToken)
     {
+        TimeSpan? ttl = null;
+        if (plan is { Deletes: false, Current: > 0 })
+        {
+            var present = await GetWithLifetimeAsync(key, cancellationToken).ConfigureAwait(false);
+            if (present?.Revision != plan.Current)
+            {
+                return null;
+            }
+
+            ttl = await KeyUpdate.FindTimeToLiveAsync(this, present, cancellationToken).ConfigureAwait(false);
+        }
+
         var write = new KevaTransaction
         {
             If = [KevaCondition.RevisionIs(key, plan.Current)],
-            Then = [plan.Deletes ? KevaCommand.Delete(key) : KevaCommand.Set(key, plan.Target.Value)],
+            Then = [plan.Deletes ? KevaCommand.Delete(key) : KevaCommand.Set(key, plan.Target.Value, ttl)],
         };
         var result = await TransactAsync(write, cancellationToken).ConfigureAwait(false);
         return result.Succeeded ? result.Revision : null;

@@ -84,7 +84,7 @@ public static class KevaJsonExtensions
 
     /// <summary>
     /// Reads a key, changes its value, and writes the result. If somebody else has changed the key meanwhile, the call begins again, so no
-    /// update is lost. The key keeps its deadline and its session, and a new key does not expire.
+    /// update is lost. The key keeps its deadline and its session. A new key does not expire, unless you pass a <c>ttl</c>.
     /// </summary>
     /// <remarks>
     /// A cluster below command version 16 cannot keep a deadline, so the call writes the time that is left. The deadline then moves by the
@@ -94,38 +94,56 @@ public static class KevaJsonExtensions
     /// <param name="client">The client.</param>
     /// <param name="key">The key.</param>
     /// <param name="update">
-    /// Returns the new value. It gets the default of <typeparamref name="T"/> for a missing key. It may run several times, so it should
-    /// have no other effects. If it throws, nothing is written.
+    /// Returns the new value, or null to change nothing. It gets the default of <typeparamref name="T"/> for a missing key. It may run
+    /// several times, so it should have no other effects. If it throws, nothing is written.
     /// </param>
     /// <param name="typeInfo">Describes the JSON.</param>
     /// <param name="cancellationToken">Cancels the call. The write may still happen.</param>
-    /// <returns>The value that was written, and its revision.</returns>
+    /// <returns>The key's value and revision after the call. If the key is still missing, these are the default value and 0.</returns>
     /// <exception cref="JsonException">The present value is not JSON, or does not fit the type.</exception>
-    /// <exception cref="KevaException"><c>upgrade_needed</c>: the key belongs to a session, in a cluster below version 16.</exception>
+    /// <exception cref="KevaException">
+    /// <c>not_found</c>: a key with a deadline or a session has ended during the call, and the call has no <c>ttl</c> for a new key.
+    /// <c>upgrade_needed</c>: the key belongs to a session, in a cluster below version 16.
+    /// </exception>
     /// <example><code>await keva.UpdateJsonAsync&lt;string[]&gt;("carts/ann", items => [.. items ?? [], "tea"]);</code></example>
-    public static async Task<KevaEntry<T>> UpdateJsonAsync<T>(
-        this IKevaClient client, string key, Func<T?, T> update, JsonTypeInfo<T> typeInfo, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(client);
-        ArgumentNullException.ThrowIfNull(update);
-        ArgumentNullException.ThrowIfNull(typeInfo);
-        T? updated = default;
-        var revision = await KeyUpdate.RunAsync(client, key, Change, cancellationToken).ConfigureAwait(false);
-        return new KevaEntry<T>(key, updated, revision);
-
-        ReadOnlyMemory<byte> Change(KevaEntry? present)
-        {
-            updated = update(present is null ? default : present.ReadJson(typeInfo).Value);
-            return JsonSerializer.SerializeToUtf8Bytes(updated, typeInfo);
-        }
-    }
+    public static Task<KevaEntry<T>> UpdateJsonAsync<T>(
+        this IKevaClient client,
+        string key,
+        Func<T?, T?> update,
+        JsonTypeInfo<T> typeInfo,
+        CancellationToken cancellationToken = default) =>
+        UpdateAsync(client, key, update, typeInfo, ttl: null, cancellationToken);
 
     /// <inheritdoc cref="UpdateJsonAsync{T}(IKevaClient, string, Func{T, T}, JsonTypeInfo{T}, CancellationToken)"/>
     [RequiresUnreferencedCode(NeedsReflection)]
     [RequiresDynamicCode(NeedsReflection)]
     public static Task<KevaEntry<T>> UpdateJsonAsync<T>(
-        this IKevaClient client, string key, Func<T?, T> update, CancellationToken cancellationToken = default) =>
+        this IKevaClient client, string key, Func<T?, T?> update, CancellationToken cancellationToken = default) =>
         client.UpdateJsonAsync(key, update, TypeInfoOf<T>(), cancellationToken);
+
+    /// <summary>
+    /// Reads a key, changes its value, and writes the result, so that no update is lost. If the call creates the key, the key expires after
+    /// <paramref name="ttl"/>. An existing key keeps its deadline and its session.
+    /// </summary>
+    /// <inheritdoc cref="UpdateJsonAsync{T}(IKevaClient, string, Func{T, T}, JsonTypeInfo{T}, CancellationToken)"/>
+    public static Task<KevaEntry<T>> UpdateJsonAsync<T>(
+        this IKevaClient client,
+        string key,
+        Func<T?, T?> update,
+        JsonTypeInfo<T> typeInfo,
+        TimeSpan ttl,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(ttl, TimeSpan.Zero);
+        return UpdateAsync(client, key, update, typeInfo, ttl, cancellationToken);
+    }
+
+    /// <inheritdoc cref="UpdateJsonAsync{T}(IKevaClient, string, Func{T, T}, JsonTypeInfo{T}, TimeSpan, CancellationToken)"/>
+    [RequiresUnreferencedCode(NeedsReflection)]
+    [RequiresDynamicCode(NeedsReflection)]
+    public static Task<KevaEntry<T>> UpdateJsonAsync<T>(
+        this IKevaClient client, string key, Func<T?, T?> update, TimeSpan ttl, CancellationToken cancellationToken = default) =>
+        client.UpdateJsonAsync(key, update, TypeInfoOf<T>(), ttl, cancellationToken);
 
     /// <summary>Deserializes the value of an entry, for example from a list or a transaction.</summary>
     /// <exception cref="JsonException">The value is not JSON, or does not fit the type.</exception>
@@ -181,4 +199,30 @@ public static class KevaJsonExtensions
     [RequiresUnreferencedCode(NeedsReflection)]
     [RequiresDynamicCode(NeedsReflection)]
     internal static JsonTypeInfo<T> TypeInfoOf<T>() => (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T));
+
+    private static async Task<KevaEntry<T>> UpdateAsync<T>(
+        IKevaClient client, string key, Func<T?, T?> update, JsonTypeInfo<T> typeInfo, TimeSpan? ttl, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        ArgumentNullException.ThrowIfNull(update);
+        ArgumentNullException.ThrowIfNull(typeInfo);
+        T? value = default;
+        var revision = await KeyUpdate.RunAsync(client, key, Change, ttl, cancellation).ConfigureAwait(false);
+        return new KevaEntry<T>(key, value, revision);
+
+        byte[]? Change(KevaEntry? present)
+        {
+            value = update(ValueOf(present));
+            if (value is not null)
+            {
+                return JsonSerializer.SerializeToUtf8Bytes(value, typeInfo);
+            }
+
+            // The function may have changed its argument before it declined.
+            value = ValueOf(present);
+            return null;
+        }
+
+        T? ValueOf(KevaEntry? entry) => entry is null ? default : entry.ReadJson(typeInfo).Value;
+    }
 }

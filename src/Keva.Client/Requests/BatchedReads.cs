@@ -63,6 +63,19 @@ internal sealed class BatchedReads
         return WaitingCall.WaitAsync(requester, batcher, read, read.Result);
     }
 
+    /// <inheritdoc cref="KeyRequests.GetWithLifetimeAsync"/>
+    public async Task<KevaEntry?> GetWithLifetimeAsync(string key, CancellationToken cancellation)
+    {
+        if (batcher.TryBegin())
+        {
+            return await batcher.EndAfterAsync(keys.GetWithLifetimeAsync(key, cancellation)).ConfigureAwait(false);
+        }
+
+        // A batch is a transaction. But the read may have been sent alone after all.
+        var entry = await GetAsync(key, cancellation).ConfigureAwait(false);
+        return entry is { Lifetime.IsExact: false } ? await keys.GetWithLifetimeAsync(key, cancellation).ConfigureAwait(false) : entry;
+    }
+
     private async Task<KevaEntry?> GetAloneAsync(string key, WaitingRead? waited, CancellationToken cancellation)
     {
         var entry = await keys.GetAsync(key, KevaConsistency.Linearizable, cancellation, waited).ConfigureAwait(false);

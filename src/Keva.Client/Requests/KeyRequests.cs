@@ -79,6 +79,13 @@ internal sealed class KeyRequests(Requester requester, string extraQuery = "")
         return result.Results is [var entry] ? entry : throw KevaJson.NotReadable(null);
     }
 
+    /// <summary>Reads a key with a transaction, because only its answer tells whether the key belongs to a session.</summary>
+    public async Task<KevaEntry?> GetWithLifetimeAsync(string key, CancellationToken cancellation)
+    {
+        var result = await TransactAsync(new KevaTransaction { Then = [KevaCommand.Get(key)] }, cancellation).ConfigureAwait(false);
+        return result.Results is [var entry] ? entry : throw KevaJson.NotReadable(null);
+    }
+
     public async Task<bool> WaitForChangeAsync(string key, long revision, TimeSpan wait, CancellationToken cancellation)
     {
         var began = requester.Clock.GetTimestamp();

@@ -7,17 +7,34 @@ internal static class KeyUpdate
 
     private static readonly TimeSpan MinTimeToLive = TimeSpan.FromMilliseconds(1);
 
-    /// <param name="change">Returns the new value for the present entry, which is null for a missing key.</param>
-    /// <returns>The revision of the change.</returns>
+    /// <param name="change">Returns the new value for the present entry, which is null for a missing key. Null changes nothing.</param>
+    /// <param name="ttlOfNewKey">Null if a key that the update creates does not expire.</param>
+    /// <returns>The key's revision after the update; 0 if the key does not exist.</returns>
+    /// <exception cref="KevaException"><c>not_found</c>: the update would turn a key that has just ended into a permanent one.</exception>
     public static async Task<long> RunAsync(
-        IKevaClient client, string key, Func<KevaEntry?, ReadOnlyMemory<byte>> change, CancellationToken cancellation)
+        IKevaClient client, string key, Func<KevaEntry?, byte[]?> change, TimeSpan? ttlOfNewKey, CancellationToken cancellation)
     {
         var maxPause = 1;
+        var hadLifetime = false;
         while (true)
         {
-            var entry = await client.GetAsync(key, cancellation).ConfigureAwait(false);
-            var value = change(entry);
-            var ttl = entry is null ? null : await FindTimeToLiveAsync(client, entry, cancellation).ConfigureAwait(false);
+            var entry = await ReadAsync(client, key, cancellation).ConfigureAwait(false);
+            if (change(entry) is not { } value)
+            {
+                return entry?.Revision ?? 0;
+            }
+
+            var ttl = ttlOfNewKey;
+            if (entry is not null)
+            {
+                ttl = await FindTimeToLiveAsync(client, entry, cancellation).ConfigureAwait(false);
+                hadLifetime = ttl > TimeSpan.Zero || entry.Lifetime is { TimeLeft: not null } or { IsOfSession: true };
+            }
+            else if (hadLifetime && ttl is null)
+            {
+                throw NotFound($"The key '{key}' has ended during the update, which would create it without an expiry");
+            }
+
             var written = await client.TrySetAsync(key, value, entry?.Revision ?? 0, ttl, cancellation).ConfigureAwait(false);
             if (written is { } revision)
             {
@@ -30,21 +47,22 @@ internal static class KeyUpdate
         }
     }
 
-    private static Task PauseAsync(KevaClient? client, int maxMilliseconds, CancellationToken cancellation)
+    /// <summary>Replaces the value of an existing key. With its own condition, the call can share a log entry with other calls.</summary>
+    /// <exception cref="KevaException"><c>not_found</c>.</exception>
+    public static async Task<long> ReplaceAsync(KevaClient client, string key, ReadOnlyMemory<byte> value, CancellationToken cancellation)
     {
-        var runtime = client?.Runtime ?? ClientRuntime.System;
-        var pause = TimeSpan.FromMilliseconds(runtime.Random.Next(maxMilliseconds));
-        if (client is { IsOnCallingThread: true })
+        RequestText.CheckKey(key);
+        var replacement = new KevaTransaction
         {
-            runtime.Sleep(pause, cancellation);
-            return Task.CompletedTask;
-        }
-
-        return Task.Delay(pause, runtime.Clock, cancellation);
+            If = [KevaCondition.Exists(key)],
+            Then = [KevaCommand.SetWithoutCopy(key, value, KevaClient.KeepTimeToLive)],
+        };
+        var result = await client.TransactAsync(replacement, cancellation).ConfigureAwait(false);
+        return result.Succeeded ? result.Revision : throw NotFound($"There is no key '{key}', so it has no time to live to keep");
     }
 
     /// <summary>Returns the time to live with which a write leaves the entry's deadline as it is.</summary>
-    private static async Task<TimeSpan?> FindTimeToLiveAsync(IKevaClient client, KevaEntry entry, CancellationToken cancellation)
+    public static async Task<TimeSpan?> FindTimeToLiveAsync(IKevaClient client, KevaEntry entry, CancellationToken cancellation)
     {
         if (entry.Lifetime is null)
         {
@@ -73,6 +91,24 @@ internal static class KeyUpdate
         return lifetime.IsExact
             ? Rewrite(entry.Key, lifetime.TimeLeft, lifetime.IsOfSession)
             : await FindInListAsync(client, entry.Key, cancellation).ConfigureAwait(false);
+    }
+
+    private static Task<KevaEntry?> ReadAsync(IKevaClient client, string key, CancellationToken cancellation) =>
+        client is KevaClient own ? own.GetWithLifetimeAsync(key, cancellation) : client.GetAsync(key, cancellation);
+
+    private static KevaException NotFound(string reason) => new("not_found", reason + "; nothing was done.") { Status = 404 };
+
+    private static Task PauseAsync(KevaClient? client, int maxMilliseconds, CancellationToken cancellation)
+    {
+        var runtime = client?.Runtime ?? ClientRuntime.System;
+        var pause = TimeSpan.FromMilliseconds(runtime.Random.Next(maxMilliseconds));
+        if (client is { IsOnCallingThread: true })
+        {
+            runtime.Sleep(pause, cancellation);
+            return Task.CompletedTask;
+        }
+
+        return Task.Delay(pause, runtime.Clock, cancellation);
     }
 
     /// <summary>An application's wrapper may build entries of its own, which lack the lifetime. Its lists still have that time.</summary>

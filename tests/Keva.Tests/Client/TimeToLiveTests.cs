@@ -1,6 +1,9 @@
+using System.Net;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Keva.Client;
+using Keva.Client.Requests.Writes;
 using Keva.Testing;
 
 namespace Keva.Tests.Client;
@@ -15,6 +18,7 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
     public enum Age
     {
         Upgraded,
+        WithVersions,
         NotUpgraded,
         OlderRelease,
     }
@@ -124,11 +128,187 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
         string? found;
         do
         {
-            found = (await keva.UpdateJsonAsync<string>(key, text => text is null ? "gone" : "there", deadline.Token)).Value;
+            found = (await keva.UpdateJsonAsync<string>(key, text => text is null ? null : "there", deadline.Token)).Value;
         }
-        while (found != "gone");
+        while (found is not null);
 
-        Assert.Null((await keva.GetAsync(key))!.TimeToLive);
+        Assert.Null(await keva.GetAsync(key));
+    }
+
+    [Theory]
+    [InlineData(Age.Upgraded)]
+    [InlineData(Age.NotUpgraded)]
+    public async Task An_update_does_not_make_a_key_permanent_that_ends_meanwhile(Age age)
+    {
+        using var keva = nodes.ClientFor(age);
+        await keva.SetJsonAsync(key, 1, Hour);
+
+        var refusal = await Assert.ThrowsAsync<KevaException>(() => keva.UpdateJsonAsync<int>(key, count => AddAfterDeletion(keva, count)));
+
+        Assert.Equal("not_found", refusal.Code);
+        Assert.Null(await keva.GetAsync(key));
+    }
+
+    [Fact]
+    public async Task An_update_does_not_make_a_key_permanent_that_leaves_its_session_meanwhile()
+    {
+        using var keva = nodes.ClientFor(Age.Upgraded);
+        await using var session = await keva.OpenSessionAsync(Hour);
+        await session.SetAsync(key, "1");
+
+        var refusal = await Assert.ThrowsAsync<KevaException>(() => keva.UpdateJsonAsync<int>(key, count => AddAfterDeletion(keva, count)));
+
+        Assert.Equal("not_found", refusal.Code);
+        Assert.Null(await keva.GetAsync(key));
+    }
+
+    [Fact]
+    public async Task An_update_creates_a_key_again_that_was_permanent()
+    {
+        using var keva = nodes.ClientFor(Age.Upgraded);
+        await keva.SetJsonAsync(key, 5);
+
+        Assert.Equal(1, (await keva.UpdateJsonAsync<int>(key, count => AddAfterDeletion(keva, count))).Value);
+    }
+
+    [Fact]
+    public async Task An_update_gives_its_time_to_live_only_to_a_key_that_it_creates()
+    {
+        using var keva = nodes.ClientFor(Age.Upgraded);
+        await keva.SetJsonAsync(key, 5, 100 * Hour);
+
+        await keva.UpdateJsonAsync<int>(key, count => AddAfterDeletion(keva, count), Hour);
+        await keva.UpdateJsonAsync<int>(key, count => count + 1, 100 * Hour);
+
+        var entry = await keva.GetAsync(key);
+        Assert.Equal("2", entry!.Text);
+        Assert.InRange(entry.TimeToLive!.Value, Hour / 2, Hour);
+    }
+
+    [Fact]
+    public async Task An_update_that_returns_null_writes_nothing_and_returns_the_present_entry()
+    {
+        using var keva = nodes.ClientFor(Age.Upgraded);
+
+        var missing = await keva.UpdateJsonAsync<int?>(key, _ => null);
+        var revision = await keva.TrySetJsonAsync(key, 7, ifRevision: 0);
+        var present = await keva.UpdateJsonAsync<int?>(key, _ => null);
+
+        Assert.Equal(new KevaEntry<int?>(key, Value: null, Revision: 0), missing);
+        Assert.Equal(new KevaEntry<int?>(key, 7, revision!.Value), present);
+        Assert.Equal(present, await keva.GetJsonAsync<int?>(key));
+    }
+
+    [Fact]
+    public async Task No_set_that_keeps_the_time_to_live_creates_a_key_also_in_a_burst()
+    {
+        using var keva = nodes.ClientFor(Age.Upgraded);
+        var keep = KevaClient.KeepTimeToLive;
+        await keva.SetAsync("shows the command version", "1");
+        Func<string, Task>[] sets =
+        [
+            own => keva.SetAsync(own, "1", keep),
+            own => keva.SetJsonAsync(own, 1, keep),
+            own => keva.TrySetAsync(own, "1", ifRevision: 0, keep),
+            own => keva.TransactAsync(new() { Then = [KevaCommand.Set(own + "/other", "1"), KevaCommand.Set(own, "1", keep)] }),
+        ];
+
+        var refusals = await Task.WhenAll(
+            Enumerable.Range(0, 80).Select(i => Assert.ThrowsAsync<KevaException>(() => sets[i % sets.Length]($"{key}/{i}"))));
+
+        Assert.All(refusals, refusal => Assert.Equal("not_found", refusal.Code));
+        Assert.Empty(await keva.ListAsync(key).ToListAsync());
+    }
+
+    /// <summary>The client of release 1.3.0 puts such sets into a batch. If a call has not run, that client sends it alone.</summary>
+    [Fact]
+    public async Task A_batch_does_not_run_a_set_that_could_create_its_key_with_a_kept_time_to_live()
+    {
+        using var keva = nodes.ClientFor(Age.Upgraded);
+        await keva.SetAsync(key, "1", Hour);
+        List<KevaTransaction> calls =
+        [
+            new() { Then = [KevaCommand.Set(key + "/missing", "2", KevaClient.KeepTimeToLive)] },
+            new() { If = [KevaCondition.Exists(key)], Then = [KevaCommand.Set(key, "2", KevaClient.KeepTimeToLive)] },
+        ];
+        using var http = new HttpClient { DefaultRequestHeaders = { { "Idempotency-Key", key } } };
+        using var body = new ByteArrayContent(EntryFormat.Write(calls));
+
+        using var response = await http.PostAsync(new Uri(nodes.NodeFor(Age.Upgraded).Address + EntrySender.Path), body);
+
+        Assert.True(EntryFormat.ReadAnswer(await response.Content.ReadAsByteArrayAsync(), calls) is [null, { Succeeded: true }]);
+        Assert.Equal(key, Assert.Single(await keva.ListAsync(key).ToListAsync()).Key);
+    }
+
+    [Theory]
+    [InlineData("PUT", "/v1/storage/key/KEY?ttl=keep", "1")]
+    [InlineData("POST", "/", """{"cmd":"set","key":"KEY","val":"1","ttl":"keep"}""")]
+    [InlineData("POST", "/v1/storage/txn", """{"then":[{"cmd":"set","key":"KEY","val":"1","ttl":"keep"}]}""")]
+    public async Task Over_HTTP_a_set_that_keeps_the_time_to_live_needs_its_key_and_a_retry_gets_the_first_answer(
+        string method, string path, string body)
+    {
+        using var keva = nodes.ClientFor(Age.Upgraded);
+        Assert.Equal(HttpStatusCode.NotFound, await SendAsync("first"));
+        Assert.Null(await keva.GetAsync(key));
+
+        await keva.SetAsync(key, "0", Hour);
+        Assert.Equal(HttpStatusCode.NotFound, await SendAsync("first"));
+        Assert.Equal(HttpStatusCode.OK, await SendAsync("second"));
+        Assert.True(await keva.GetAsync(key) is { Text: "1", TimeToLive: not null });
+
+        await keva.DeleteAsync(key);
+        Assert.Equal(HttpStatusCode.OK, await SendAsync("second"));
+        Assert.Null(await keva.GetAsync(key));
+
+        Task<HttpStatusCode> SendAsync(string attempt) => nodes.SendAsync(
+            Age.Upgraded,
+            new HttpMethod(method),
+            path.Replace("KEY", key, StringComparison.Ordinal),
+            body.Replace("KEY", key, StringComparison.Ordinal),
+            idempotencyKey: key + attempt);
+    }
+
+    [Theory]
+    [InlineData(Age.Upgraded, false)]
+    [InlineData(Age.Upgraded, true)]
+    [InlineData(Age.WithVersions, false)]
+    [InlineData(Age.WithVersions, true)]
+    public async Task A_revert_keeps_the_expiry_and_raises_no_command_version(Age age, bool isOverHttp)
+    {
+        using var keva = nodes.ClientFor(age);
+        var version = await nodes.CommandVersionAsync(age);
+        await keva.Operations.KeepVersionsAsync(key, maxBytes: 64 << 10);
+        await keva.SetAsync(key, "good");
+        await keva.SetAsync(key, "broken", Hour);
+
+        if (isOverHttp)
+        {
+            Assert.Equal(HttpStatusCode.OK, await nodes.SendAsync(age, HttpMethod.Post, $"/v1/storage/revert?key={key}"));
+        }
+        else
+        {
+            Assert.NotNull(await keva.TryRevertAsync(key));
+        }
+
+        var entry = await keva.GetAsync(key);
+        Assert.Equal("good", entry!.Text);
+        Assert.InRange(entry.TimeToLive!.Value, Hour / 2, Hour + TimeSpan.FromMinutes(1));
+        Assert.Equal(version, await nodes.CommandVersionAsync(age));
+    }
+
+    [Fact]
+    public async Task A_revert_brings_an_expired_key_back_only_if_it_names_the_version()
+    {
+        using var keva = nodes.ClientFor(Age.Upgraded);
+        await keva.Operations.KeepVersionsAsync(key, maxBytes: 64 << 10);
+        var revision = await keva.SetAsync(key, "ann", TimeSpan.FromMilliseconds(1));
+        Assert.True(await keva.WaitForChangeAsync(key, revision, TimeSpan.FromMinutes(1)));
+
+        Assert.Equal("bad_request", (await Assert.ThrowsAsync<KevaException>(() => keva.TryRevertAsync(key))).Code);
+        Assert.Equal(HttpStatusCode.BadRequest, await nodes.SendAsync(Age.Upgraded, HttpMethod.Post, $"/v1/storage/revert?key={key}"));
+        Assert.Null(await keva.GetAsync(key));
+
+        Assert.NotNull(await keva.TryRevertAsync(key, revision));
     }
 
     [Theory]
@@ -163,9 +343,17 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
         Assert.True(await keva.GetAsync(key) is { Text: "2", TimeToLive: not null });
     }
 
+    /// <summary>The function of an update that loses its key in the first attempt.</summary>
+    private int AddAfterDeletion(KevaClient keva, int count)
+    {
+        Assert.True(keva.OnCallingThread().DeleteAsync(key).IsCompletedSuccessfully);
+        return count + 1;
+    }
+
     public sealed class Nodes : IAsyncLifetime
     {
         private KevaTestNode upgraded = null!;
+        private KevaTestNode withVersions = null!;
         private KevaTestNode notUpgraded = null!;
         private OlderAnswers older = null!;
 
@@ -173,6 +361,7 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
         {
             older = new OlderAnswers();
             upgraded = await KevaTestNode.StartAsync();
+            withVersions = await KevaTestNode.StartAsync(["cluster.command-version=15"]);
             notUpgraded = await KevaTestNode.StartAsync(["cluster.command-version=6"]);
         }
 
@@ -180,6 +369,7 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
         {
             older.Dispose();
             await upgraded.DisposeAsync();
+            await withVersions.DisposeAsync();
             await notUpgraded.DisposeAsync();
         }
 
@@ -192,7 +382,27 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
             return (int)JsonNode.Parse(await http.GetStringAsync(new Uri($"{NodeFor(age).Address}/v1/cluster")))!["command_version"]!;
         }
 
-        private KevaTestNode NodeFor(Age age) => age == Age.Upgraded ? upgraded : notUpgraded;
+        internal async Task<HttpStatusCode> SendAsync(
+            Age age, HttpMethod method, string path, string body = "", string? idempotencyKey = null)
+        {
+            using var http = new HttpClient();
+            using var request = new HttpRequestMessage(method, NodeFor(age).Address + path);
+            request.Content = new StringContent(body, Encoding.UTF8, "application/json");
+            if (idempotencyKey is not null)
+            {
+                request.Headers.Add("Idempotency-Key", idempotencyKey);
+            }
+
+            using var response = await http.SendAsync(request);
+            return response.StatusCode;
+        }
+
+        internal KevaTestNode NodeFor(Age age) => age switch
+        {
+            Age.Upgraded => upgraded,
+            Age.WithVersions => withVersions,
+            _ => notUpgraded,
+        };
     }
 
     /// <summary>Removes from a node's answers what release 1.2.0 does not send.</summary>

@@ -160,19 +160,36 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task Import_reads_Consul_and_etcd_exports_and_reports_unsupported_flags_and_leases()
+    public async Task Import_reads_Consul_and_etcd_exports_and_reports_flags_and_leaves_out_keys_with_a_lease()
     {
         await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         var node = cluster.Nodes[0];
-        foreach (var (text, exitCode, said) in new[] { (ConsulExport, 0, "keys with flags"), (EtcdExport, 1, "keys with a lease") })
+        (string, int, int, string)[] exports =
+            [(ConsulExport, 0, 3, "keys with flags"), (EtcdExport, 1, 2, "left out 'app/': it ends with a lease")];
+        foreach (var (text, exitCode, count, said) in exports)
         {
             var imported = await node.OperateAsync("import", directory.WriteFile("theirs.json", text));
-            Assert.Equal((exitCode, "3 keys imported"), (imported.ExitCode, imported.Output.Trim()));
+            Assert.Equal((exitCode, $"{count} keys imported"), (imported.ExitCode, imported.Output.Trim()));
             Assert.Contains(said, imported.Errors, StringComparison.Ordinal);
             Assert.Equal("hello", (await node.Client.GetAsync("app/name")).Text);
             Assert.Equal([0xff, 0], (await node.Client.GetAsync("app/ünï")).Body);
-            Assert.Equal("keys deleted", await DeleteAllAsync(node, 3));
+            Assert.Equal("keys deleted", await DeleteAllAsync(node, count));
         }
+    }
+
+    [Fact]
+    public async Task An_import_leaves_out_a_key_that_has_expired_since_the_export()
+    {
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
+        var node = cluster.Nodes[0];
+        var file = directory.WriteFile(
+            "old.jsonl", """{"key":"login","val":"1","ttl":"60s","expires":"2020-01-01T00:00:00Z"} {"key":"user","val":"1"}""");
+
+        var imported = await node.OperateAsync("import", file);
+
+        Assert.Equal((0, "1 key imported"), (imported.ExitCode, imported.Output.Trim()));
+        Assert.Contains("expired since the export: 1", imported.Errors, StringComparison.Ordinal);
+        Assert.Equal("""{"key":"user","val":"1"}""", (await node.DoAsync("export")).Trim());
     }
 
     [Theory]
@@ -235,5 +252,5 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     }
 
     private static string WithoutTimes(string exported) =>
-        Regex.Replace(exported, "\"ttl\":\"\\d+s\"", "", RegexOptions.None, TimeSpan.FromSeconds(1));
+        Regex.Replace(exported, "\"ttl\":\"\\d+s\",\"expires\":\"[^\"]+\"", "", RegexOptions.None, TimeSpan.FromSeconds(1));
 }

@@ -1,10 +1,11 @@
+using System.Globalization;
 using System.Text;
 using Keva.Cli.Commands.ImportExport;
 using Keva.Client;
 
 namespace Keva.Cluster.Tests.CommandLine;
 
-/// <summary>What an export does if the cluster loses its moment.</summary>
+/// <summary>What an export does if the cluster loses its moment, and how it keeps deadlines.</summary>
 [Trait(Tier.Name, Tier.Quick)]
 public sealed class ExportTests
 {
@@ -42,6 +43,23 @@ public sealed class ExportTests
         await Assert.ThrowsAsync<KevaException>(() => new Export(output).RunAsync(new KevaRange(), range => ReadPage(range, failures: 9)));
 
         Assert.Equal((3, 0), (attempts, output.Length));
+    }
+
+    [Theory]
+    [InlineData(0, 50, 60)]
+    [InlineData(20, 30, 40)]
+    [InlineData(-600, 60, 60)]
+    public async Task The_time_between_an_export_and_its_import_counts_against_a_keys_time_to_live(int minutesAgo, int least, int most)
+    {
+        var lines = new ExportLines();
+        var key = new KevaKey("a", Revision: 1) { TimeToLive = TimeSpan.FromHours(1) };
+        lines.Add(key, TimeProvider.System.GetUtcNow() - TimeSpan.FromMinutes(minutesAgo));
+        using var file = new MemoryStream(lines.Written.ToArray());
+
+        var entry = await new ImportReader(file).ReadAsync(CancellationToken.None).SingleAsync();
+
+        var milliseconds = long.Parse(entry.TimeToLive![..^"ms".Length], CultureInfo.InvariantCulture);
+        Assert.InRange(TimeSpan.FromMilliseconds(milliseconds).TotalMinutes, least, most);
     }
 
     private static string LineOf(string key, int attempt) => $$"""{"key":"{{key}}","val":"attempt {{attempt}}"}""";

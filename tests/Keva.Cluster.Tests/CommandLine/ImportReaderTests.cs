@@ -34,6 +34,15 @@ public sealed class ImportReaderTests
         await ReadAsync("""{"key":"a","val":"A"}"""u8.ToArray(), chunkBytes: 100),
         await ReadAsync("""{"key":"a","val64":"QR=="}"""u8.ToArray(), chunkBytes: 100));
 
+    [Theory]
+    [InlineData("""{"key":"YQ==","mod_revision":1,"lease":7}""")]
+    [InlineData("""{"Key":"a","Flags":0,"Value":"YQ==","Session":"adf4238a"}""")]
+    [InlineData("""{"key":"a","val":"1","revision":7,"session":true}""")]
+    public async Task A_key_with_a_lease_or_a_session_is_refused(string line) => Assert.Contains(
+        "would become permanent",
+        Assert.Single(await ReadAsync(Encoding.UTF8.GetBytes(line), chunkBytes: 100)),
+        StringComparison.Ordinal);
+
     [Fact]
     public async Task A_fuzzed_file_either_parses_or_fails_with_an_import_error()
     {

@@ -164,12 +164,13 @@ internal sealed class ReplacementPlan(KeySelection selection, TimeProvider clock
         do
         {
             var page = await cluster.ListPageAsync(range, cancellation);
+            var now = clock.GetUtcNow();
             var lines = new ExportLines();
             foreach (var key in page.Keys.Where(key => !selection.IsOneKey || key.Key == selection.Prefix))
             {
                 if (!key.IsOfSession && key.TimeToLive != TimeSpan.Zero)
                 {
-                    lines.Add(key);
+                    lines.Add(key, now);
                 }
 
                 yield return key;

@@ -63,6 +63,7 @@ internal sealed class Export(Stream output, int maxHeldBytes = 16 << 20)
 
     private void Add(KevaPage page)
     {
+        var now = TimeProvider.System.GetUtcNow();
         Skipped.UnionWith(page.Skipped ?? []);
         foreach (var key in page.Keys)
         {
@@ -76,7 +77,7 @@ internal sealed class Export(Stream output, int maxHeldBytes = 16 << 20)
             }
             else
             {
-                held.Add(key);
+                held.Add(key, now);
                 Exported++;
             }
         }

@@ -12,8 +12,8 @@ internal static class ExportCommand
 {
     private const string Description = """
         Prints keys with their values as JSON, one per line: {"key":"a","val":"1"}. A value that is not text appears as base64, in the
-        property val64. A key that expires also has the property ttl. 'keva import' reads this output. The export shows the keys of one
-        moment, even if they change meanwhile.
+        property val64. A key that expires also has the properties ttl and expires. 'keva import' reads this output. The export shows
+        the keys of one moment, even if they change meanwhile.
 
         Example:
           keva export users/

@@ -9,11 +9,13 @@ using Keva.Client;
 namespace Keva.Cli.Commands.ImportExport;
 
 /// <summary>
-/// Formats keys as lines of JSON. Each line has the same JSON properties as a <c>set</c> command of the HTTP API. The lines contain only
-/// ASCII characters, because some shells, such as PowerShell, do not decode the output of a program as UTF-8.
+/// Formats keys as lines of JSON. Each line has the JSON properties of a <c>set</c> command of the HTTP API, and the key's deadline. The
+/// lines contain only ASCII characters, because some shells, such as PowerShell, do not decode the output of a program as UTF-8.
 /// </summary>
 internal sealed class ExportLines
 {
+    private const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";
+
     private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     private readonly ArrayBufferWriter<byte> lines = new(1 << 16);
@@ -21,7 +23,8 @@ internal sealed class ExportLines
 
     public ReadOnlySpan<byte> Written => lines.WrittenSpan;
 
-    public void Add(KevaKey key)
+    /// <param name="now">When the key was read.</param>
+    public void Add(KevaKey key, DateTimeOffset now)
     {
         line.ResetWrittenCount();
         using (var json = new Utf8JsonWriter(line, Options))
@@ -48,6 +51,7 @@ internal sealed class ExportLines
             if (key.TimeToLive is { } time)
             {
                 json.WriteString("ttl"u8, string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds}s"));
+                json.WriteString("expires"u8, (now + time).UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture));
             }
 
             json.WriteEndObject();

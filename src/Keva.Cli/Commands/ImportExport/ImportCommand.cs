@@ -13,6 +13,8 @@ internal static class ImportCommand
     private const string Description = """
         Imports keys from Keva, Consul or etcd. The command reads the output of 'keva export', 'consul kv export' and 'etcdctl get --prefix "" -w json'.
 
+        A key from 'keva export' keeps its deadline, and is left out if it has expired. Keys with a lease or a session are refused.
+
         Importing a file twice has the same result as importing it once. If an import is interrupted, run it again. To continue where it
         stopped, pass the number that it printed to --skip.
 
@@ -215,7 +217,7 @@ internal static class ImportCommand
                 report.RecordRefusal(entry, problem);
                 run.Skip();
             }
-            else if (isClusterAsked)
+            else if (isClusterAsked && !entry.HasExpired)
             {
                 await run.AddAsync(entry, cancellation);
             }

@@ -19,6 +19,7 @@ internal ref struct ImportEntryParser
     private string? value;
     private string? bytes64;
     private string? timeToLive;
+    private DateTimeOffset? deadline;
     private string? unknown;
     private string? notOfConsul;
     private string? notOfEtcd;
@@ -67,6 +68,9 @@ internal ref struct ImportEntryParser
                     ? string.Create(CultureInfo.InvariantCulture, $"{seconds}s")
                     : TextOf(name, ref reader);
                 break;
+            case "expires":
+                deadline = TimeOf(name, ref reader);
+                break;
             case "flags":
                 isConsul = true;
                 hasFlags = IsSet(reader);
@@ -94,15 +98,15 @@ internal ref struct ImportEntryParser
     }
 
     /// <param name="isInKvs">Whether the object is an element of <c>kvs</c>, the list of keys in etcd's output.</param>
+    /// <param name="now">The time from which a key's time to live counts.</param>
     /// <exception cref="ImportException">The object has no key, no value, or an unknown property.</exception>
-    public readonly ImportedEntry Build(bool isInKvs)
+    public readonly ImportedEntry Build(bool isInKvs, DateTimeOffset now)
     {
         if (isInKvs || isEtcd)
         {
             return notOfEtcd is null
                 ? Checked(ImportedEntry.Create(BytesOf("key", key ?? ""), BytesOf("value", value ?? ""), null) with
                 {
-                    HasLease = hasLease,
                     LacksValue = value is null,
                 })
                 : throw new ImportException($"a key of etcd has no property '{Terminal.OneLine(notOfEtcd)}'");
@@ -120,9 +124,9 @@ internal ref struct ImportEntryParser
             // Refuse unknown properties: if a misspelt "ttl" were ignored, the key would never expire.
             var content = bytes64 is null ? Encoding.UTF8.GetBytes(text!) : BytesOf("val64", bytes64);
             return unknown is null || isList
-                ? Checked(ImportedEntry.Create(name, content, timeToLive) with { HasLease = hasLease })
+                ? WithDeadline(Checked(ImportedEntry.Create(name, content, timeToLive)), now)
                 : throw new ImportException(
-                    $"there is no property '{Terminal.OneLine(unknown)}'; a key has 'key', 'val' or 'val64', and 'ttl'");
+                    $"there is no property '{Terminal.OneLine(unknown)}'; a key has 'key', 'val' or 'val64', and 'ttl' or 'expires'");
         }
 
         if (value is null)
@@ -140,26 +144,52 @@ internal ref struct ImportEntryParser
         }
 
         return notOfConsul is null
-            ? Checked(ImportedEntry.Create(name, BytesOf("value", value), null) with
-            {
-                HasFlags = hasFlags,
-                HasLease = hasLease,
-                HasNamespace = hasNamespace,
-            })
+            ? Checked(ImportedEntry.Create(name, BytesOf("value", value), null) with { HasFlags = hasFlags, HasNamespace = hasNamespace })
             : throw new ImportException($"a key of Consul has no property '{Terminal.OneLine(notOfConsul)}'");
     }
 
-    private static ImportedEntry Checked(ImportedEntry entry)
+    private readonly ImportedEntry Checked(ImportedEntry entry)
     {
         if (entry.Key.Length == 0)
         {
             return entry with { Problem = "a key is not empty" };
         }
 
+        if (hasLease)
+        {
+            return entry with { Problem = "it ends with a lease or a session, and would become permanent" };
+        }
+
         return entry.TimeToLive is { } time && DurationParser.Read("ttl", time, DurationParser.MaxTimeToLive, out _) is { } failure
             ? entry with { Problem = failure.Message }
             : entry;
     }
+
+    /// <summary>Shortens the key's time to live, so that the key ends at its deadline.</summary>
+    private readonly ImportedEntry WithDeadline(ImportedEntry entry, DateTimeOffset now)
+    {
+        if (deadline is not { } end || entry.Problem is not null)
+        {
+            return entry;
+        }
+
+        // If this machine's clock is behind the exporter's, the time to live is the better limit.
+        TimeSpan? limit = null;
+        if (entry.TimeToLive is { } time)
+        {
+            _ = DurationParser.Read("ttl", time, DurationParser.MaxTimeToLive, out limit);
+        }
+
+        var left = Math.Min((long)(end - now).TotalMilliseconds, (long)(limit ?? DurationParser.MaxTimeToLive).TotalMilliseconds);
+        return left > 0
+            ? entry with { TimeToLive = string.Create(CultureInfo.InvariantCulture, $"{left}ms") }
+            : entry with { HasExpired = true };
+    }
+
+    private static DateTimeOffset TimeOf(string name, ref Utf8JsonReader reader) =>
+        reader.TokenType == JsonTokenType.String && reader.TryGetDateTimeOffset(out var time)
+            ? time
+            : throw new ImportException($"'{Terminal.OneLine(name)}' is not a time, such as \"2027-01-05T13:03:07Z\"");
 
     private static bool IsSet(Utf8JsonReader reader) => reader.TokenType switch
     {

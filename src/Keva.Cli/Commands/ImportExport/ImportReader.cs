@@ -111,7 +111,7 @@ internal sealed class ImportReader(Stream utf8)
             if (reader.TokenType == JsonTokenType.EndObject && reader.CurrentDepth == depth)
             {
                 // If etcd has found no key, its answer contains only a header.
-                chunk.Entry = isAnswer ? null : entry.Build(from == Position.InKvs);
+                chunk.Entry = isAnswer ? null : entry.Build(from == Position.InKvs, TimeProvider.System.GetUtcNow());
                 return true;
             }
 

@@ -14,7 +14,7 @@ internal sealed class ImportReport(bool isDryRun)
     private long found;
     private long refused;
     private long withFlags;
-    private long withLease;
+    private long expired;
     private long withNamespace;
 
     public bool HasRefused => refused > 0;
@@ -23,7 +23,7 @@ internal sealed class ImportReport(bool isDryRun)
     {
         found++;
         withFlags += entry.HasFlags ? 1 : 0;
-        withLease += entry.HasLease ? 1 : 0;
+        expired += entry.HasExpired ? 1 : 0;
         withNamespace += entry.HasNamespace ? 1 : 0;
     }
 
@@ -45,7 +45,7 @@ internal sealed class ImportReport(bool isDryRun)
     {
         Warn(refused - MaxListedKeys, "more left out");
         Warn(withFlags, "with flags, which Keva does not have; their values are imported");
-        Warn(withLease, "with a lease or a session, which is not imported; in Keva these keys do not expire");
+        Warn(expired, "left out, because they have expired since the export");
         Warn(withNamespace, "in a namespace or partition, which Keva does not have; keys of the same name become one");
         if (found == 0)
         {
@@ -56,7 +56,7 @@ internal sealed class ImportReport(bool isDryRun)
         output.Print(
             new ImportOutput(found, run.Written, run.Existing, refused, isDryRun),
             CliJson.Default.ImportOutput,
-            isDryRun ? $"{CountText.Of(found - refused, "key")} can be imported; nothing was changed" : Describe(run));
+            isDryRun ? $"{CountText.Of(found - refused - expired, "key")} can be imported; nothing was changed" : Describe(run));
     }
 
     private static string Describe(ImportRun run)

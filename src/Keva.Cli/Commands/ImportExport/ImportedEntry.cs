@@ -27,8 +27,8 @@ internal sealed record ImportedEntry(string Key, byte[] Value, string? TimeToLiv
     /// <summary>Whether the key has flags, which Consul stores for its clients.</summary>
     public bool HasFlags { get; init; }
 
-    /// <summary>Whether the key belongs to an etcd lease or a Consul session. That lease or session does not exist in Keva.</summary>
-    public bool HasLease { get; init; }
+    /// <summary>Whether the key's deadline has passed since the export.</summary>
+    public bool HasExpired { get; init; }
 
     /// <summary>Whether the key is in a Consul namespace or partition.</summary>
     public bool HasNamespace { get; init; }

@@ -19,7 +19,7 @@ internal static class ShorterValues
         using var run = new ImportRun(cluster, isConditional: false) { Refused = static (_, _) => { } };
         try
         {
-            var readable = entries.Where(entry => entry is { Problem: null, Bytes: null });
+            var readable = entries.Where(entry => entry is { Problem: null, HasExpired: false, Bytes: null });
             await foreach (var chunk in readable.Chunk(ConcurrentReads).WithCancellation(cancellation))
             {
                 var lengths = await Task.WhenAll(chunk.Select(entry => ReadLengthAsync(client, entry.Key, cancellation)));

@@ -1,3 +1,4 @@
+using System.Text;
 using Keva.Node.Contracts;
 using Keva.Raft;
 using Keva.Store;
@@ -22,9 +23,10 @@ public enum ReadConsistency
 
 /// <summary>
 /// Gives access to the store from the same process, for the HTTP gateway or for an application that hosts a node. Keys and values are
-/// bytes; a key must be valid UTF-8. Every method answers within the request timeout. Failures that the caller can handle are returned in
-/// <c>Error</c>, not thrown. All methods can be called from any thread. The caller must not change the memory of a key or value after
-/// passing it, nor the memory of a returned value.
+/// bytes; a key must be valid UTF-8. If the node is not ready, a call waits for up to the request timeout. Failures that the
+/// caller can handle are returned in <c>Error</c>. Reading any result of a failed call throws an <see cref="InvalidOperationException"/>.
+/// All methods can be called from any thread. The caller must not change the memory of a key or value after passing it, nor the memory of
+/// a returned value.
 /// </summary>
 /// <remarks>
 /// Never add members to this interface: applications implement it in their tests, and those implementations would break. Add new methods
@@ -62,8 +64,17 @@ public enum WriteRouting
 /// <param name="Previous">The value that a delete removed.</param>
 public readonly record struct WriteOutcome(KevaFailure? Error, long Revision, bool Existed, ReadOnlyMemory<byte> Previous)
 {
-    /// <summary>The result of a transaction; null for other writes, and if the transaction failed.</summary>
-    public TransactionResult? Transaction { get; init; }
+    /// <summary>The cluster's revision after the write.</summary>
+    public long Revision { get => FailedCall.Guard(Error, field); init; } = Revision;
+
+    /// <summary>For a delete: whether the key existed. For a set: whether it replaced a value.</summary>
+    public bool Existed { get => FailedCall.Guard(Error, field); init; } = Existed;
+
+    /// <summary>The value that a delete removed.</summary>
+    public ReadOnlyMemory<byte> Previous { get => FailedCall.Guard(Error, field); init; } = Previous;
+
+    /// <summary>The result of a transaction; null for other writes.</summary>
+    public TransactionResult? Transaction { get => FailedCall.Guard(Error, field); init; }
 
     /// <summary>
     /// The leader of the space that the request was for. A space is a key prefix with a Raft group of its own. None if the key is in no
@@ -71,7 +82,23 @@ public readonly record struct WriteOutcome(KevaFailure? Error, long Revision, bo
     /// </summary>
     internal NodeId SpaceLeader { get; init; }
 
+    /// <summary>Does not throw for a failed call, because the caller gets the error, too.</summary>
+    public void Deconstruct(out KevaFailure? Error, out long Revision, out bool Existed, out ReadOnlyMemory<byte> Previous)
+    {
+        var fields = this with { Error = null };
+        Error = this.Error;
+        Revision = fields.Revision;
+        Existed = fields.Existed;
+        Previous = fields.Previous;
+    }
+
     internal static WriteOutcome Failed(KevaFailure? failure) => new(failure, 0, false, default);
+
+    private bool PrintMembers(StringBuilder builder)
+    {
+        builder.Append(Error is null ? FormattableString.Invariant($"Revision = {Revision}, Existed = {Existed}") : $"Error = {Error}");
+        return true;
+    }
 }
 
 /// <param name="Error">The error; null if the read succeeded.</param>
@@ -89,6 +116,17 @@ public readonly record struct ReadOutcome(
     ReadConsistency Served,
     TimeSpan? Age)
 {
+    /// <summary>Whether the key exists.</summary>
+    public bool Found { get => FailedCall.Guard(Error, field); init; } = Found;
+
+    public ReadOnlyMemory<byte> Value { get => FailedCall.Guard(Error, field); init; } = Value;
+
+    /// <summary>The revision of the key's last change.</summary>
+    public long ModRevision { get => FailedCall.Guard(Error, field); init; } = ModRevision;
+
+    /// <summary>The revision of the whole store at the moment of the read.</summary>
+    public long StoreRevision { get => FailedCall.Guard(Error, field); init; } = StoreRevision;
+
     /// <inheritdoc cref="WriteOutcome.SpaceLeader"/>
     internal NodeId SpaceLeader { get; init; }
 
@@ -97,9 +135,35 @@ public readonly record struct ReadOutcome(
     /// moment of the read, the expiry time is converted from the leader's clock to this node's clock. So subtracting this node's current
     /// time gives the correct remaining time, even if this node's clock is wrong.
     /// </summary>
-    public DateTimeOffset? EndsAt { get; init; }
+    public DateTimeOffset? EndsAt { get => FailedCall.Guard(Error, field); init; }
+
+    /// <inheritdoc cref="WriteOutcome.Deconstruct"/>
+    public void Deconstruct(
+        out KevaFailure? Error,
+        out bool Found,
+        out ReadOnlyMemory<byte> Value,
+        out long ModRevision,
+        out long StoreRevision,
+        out ReadConsistency Served,
+        out TimeSpan? Age)
+    {
+        var fields = this with { Error = null };
+        Error = this.Error;
+        Found = fields.Found;
+        Value = fields.Value;
+        ModRevision = fields.ModRevision;
+        StoreRevision = fields.StoreRevision;
+        Served = fields.Served;
+        Age = fields.Age;
+    }
 
     internal static ReadOutcome Failed(KevaFailure failure, ReadConsistency served) => new(failure, false, default, 0, 0, served, null);
+
+    private bool PrintMembers(StringBuilder builder)
+    {
+        builder.Append(Error is null ? FormattableString.Invariant($"Found = {Found}, ModRevision = {ModRevision}") : $"Error = {Error}");
+        return true;
+    }
 }
 
 /// <summary>An error with its message.</summary>
@@ -130,6 +194,9 @@ public sealed record KevaFailure(KevaError Error, string Message, long? Limit = 
     internal bool IsHeld => Obstacle is Obstacle.Held or Obstacle.StillHeld;
 
     internal FailureSource Source { get; init; }
+
+    /// <summary>Whether an outcome with this error throws when its results are read. Only applications get such errors.</summary>
+    internal bool GuardsResults { get; init; }
 
     /// <summary>The field <c>reason</c> of an HTTP error. Only <c>overloaded</c> travels between nodes.</summary>
     internal string? Reason { get; init; }

@@ -30,12 +30,12 @@ public sealed class KeyWatch(KevaFailure? error, KeyChanges missed, ChannelReade
 
     public KevaFailure? Error => error;
 
-    public KeyChanges Missed => missed;
+    public KeyChanges Missed => FailedCall.Guard(error, missed);
 
     /// <summary>Cancelled when the node ends the subscription because the reader is too slow.</summary>
     internal CancellationToken TooSlow { get; init; }
 
-    public ChannelReader<KeyChanges> Changes => changes;
+    public ChannelReader<KeyChanges> Changes => FailedCall.Guard(error, changes);
 
     /// <summary>Null if the changes do not come from a node's queue, as after a refusal.</summary>
     internal IWatchQueue? Queue => changes as IWatchQueue;

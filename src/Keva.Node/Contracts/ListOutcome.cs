@@ -1,3 +1,6 @@
+using System.Text;
+using Keva.Node.Contracts;
+
 namespace Keva.Node.Gateway;
 
 /// <summary>A page of keys.</summary>
@@ -6,16 +9,16 @@ public sealed record ListOutcome
     /// <summary>The error; null if the page was served.</summary>
     public KevaFailure? Error { get; init; }
 
-    public IReadOnlyList<ListedKey> Keys { get; init; } = [];
+    public IReadOnlyList<ListedKey> Keys { get => FailedCall.Guard(Error, field); init; } = [];
 
     /// <summary>The common prefixes into which the delimiter has grouped keys, in order, each with the delimiter at its end.</summary>
-    public IReadOnlyList<ReadOnlyMemory<byte>> Prefixes { get; init; } = [];
+    public IReadOnlyList<ReadOnlyMemory<byte>> Prefixes { get => FailedCall.Guard(Error, field); init; } = [];
 
     /// <summary>The key or prefix after which the next page begins; null if this is the last page.</summary>
-    public ReadOnlyMemory<byte>? Next { get; init; }
+    public ReadOnlyMemory<byte>? Next { get => FailedCall.Guard(Error, field); init; }
 
     /// <summary>The revision of the whole store at the moment of the listing.</summary>
-    public long StoreRevision { get; init; }
+    public long StoreRevision { get => FailedCall.Guard(Error, field); init; }
 
     /// <summary>The consistency with which the page was served.</summary>
     public ReadConsistency Served { get; init; }
@@ -34,6 +37,13 @@ public sealed record ListOutcome
 
     /// <summary>Between nodes: whether other groups may have further records of the kept moment, because keys have moved since.</summary>
     internal bool LacksMovedKeys { get; init; }
+
+    private bool PrintMembers(StringBuilder builder)
+    {
+        builder.Append(
+            Error is null ? FormattableString.Invariant($"Keys = {Keys.Count}, StoreRevision = {StoreRevision}") : $"Error = {Error}");
+        return true;
+    }
 }
 
 /// <summary>A key on a page.</summary>

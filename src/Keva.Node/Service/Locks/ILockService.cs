@@ -1,8 +1,10 @@
+using Keva.Node.Contracts;
+
 namespace Keva.Node.Gateway;
 
 /// <summary>
 /// Locks, for code in the node's process. They are the same locks that <c>/v1/locks</c> and the .NET client use. A session holds a lock
-/// until it releases the lock or ends. Failures are returned in <c>Error</c>, not thrown. Any thread may call the methods.
+/// until it releases the lock or ends. Calls wait and fail as those of <see cref="IKeyValueService"/> do. Any thread may call them.
 /// </summary>
 public interface ILockService
 {
@@ -30,7 +32,7 @@ public readonly struct LockOutcome
     public KevaFailure? Error { get; init; }
 
     /// <summary>The fencing token: greater than the fences of all earlier holders.</summary>
-    public long Fence { get; init; }
+    public long Fence { get => FailedCall.Guard(Error, field); init; }
 
     /// <summary>For <see cref="KevaError.Locked"/>: the session that holds the lock.</summary>
     internal UInt128 Holder { get; init; }

@@ -1,8 +1,10 @@
+using Keva.Node.Contracts;
+
 namespace Keva.Node.Gateway;
 
 /// <summary>
 /// Sessions, for code in the node's process. If a session is not renewed within its time to live, the cluster ends it, deletes its keys and
-/// releases its locks. Failures are returned in <c>Error</c>, not thrown. Any thread may call the methods.
+/// releases its locks. Calls wait and fail as those of <see cref="IKeyValueService"/> do. Any thread may call the methods.
 /// </summary>
 public interface ISessionService
 {
@@ -23,7 +25,7 @@ public readonly struct SessionOutcome
     public KevaFailure? Error { get; init; }
 
     /// <summary>The id of the session. Any client with the id can end the session.</summary>
-    public UInt128 Session { get; init; }
+    public UInt128 Session { get => FailedCall.Guard(Error, field); init; }
 
-    public TimeSpan TimeToLive { get; init; }
+    public TimeSpan TimeToLive { get => FailedCall.Guard(Error, field); init; }
 }

@@ -34,7 +34,7 @@ public sealed class EmbeddedNodeTests : IDisposable
         await host.StartAsync();
         var store = host.Services.GetRequiredService<IKeyValueService>();
 
-        var written = await SetWhenServingAsync(store, "greeting"u8.ToArray(), "hello"u8.ToArray());
+        var written = await store.SetAsync("greeting"u8.ToArray(), "hello"u8.ToArray());
         var read = await store.GetAsync("greeting"u8.ToArray());
         var listed = await host.Services.GetRequiredService<IKeyValueStore>().ListAsync(new KeyRange { Prefix = "g"u8.ToArray() });
         using var http = new HttpClient();
@@ -85,7 +85,7 @@ public sealed class EmbeddedNodeTests : IDisposable
         });
         using var host = builder.Build();
         await host.StartAsync();
-        await SetWhenServingAsync(host.Services.GetRequiredService<IKeyValueService>(), "any"u8.ToArray(), []);
+        await host.Services.GetRequiredService<IKeyValueService>().SetAsync("any"u8.ToArray(), default);
         var sessions = host.Services.GetRequiredService<ISessionService>();
         var locks = host.Services.GetRequiredService<ILockService>();
         var name = "report"u8.ToArray();
@@ -128,7 +128,7 @@ public sealed class EmbeddedNodeTests : IDisposable
         });
         using var host = builder.Build();
         await host.StartAsync();
-        await SetWhenServingAsync(host.Services.GetRequiredService<IKeyValueService>(), "long"u8.ToArray(), new byte[Length]);
+        await host.Services.GetRequiredService<IKeyValueService>().SetAsync("long"u8.ToArray(), new byte[Length]);
 
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, userPort);
@@ -205,21 +205,68 @@ public sealed class EmbeddedNodeTests : IDisposable
         Assert.Contains("Call AddKeva before", exception.Message, StringComparison.Ordinal);
     }
 
-    // A cluster of one forms and elects itself within moments; until then it says that it is joining.
-    private static async Task<WriteOutcome> SetWhenServingAsync(IKeyValueService store, byte[] key, byte[] value)
+    [Fact]
+    public async Task The_first_calls_wait_while_a_new_node_listens_for_a_former_cluster()
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(20));
-        while (true)
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddKeva(new StartOptions
         {
-            var outcome = await store.SetAsync(key, value);
-            if (outcome.Error?.Error != KevaError.Joining)
-            {
-                return outcome;
-            }
+            WorkingDirectory = directory.FullName,
+            KevaAddress = $"127.0.0.1:{FreePorts.Next()}",
+            UserAddress = $"127.0.0.1:{FreePorts.Next()}",
+        });
+        using var host = builder.Build();
+        await host.StartAsync();
+        var store = host.Services.GetRequiredService<IKeyValueStore>();
 
-            deadline.Token.ThrowIfCancellationRequested();
-            await Task.Yield();
-        }
+        var write = store.SetAsync("a"u8.ToArray(), "1"u8.ToArray());
+        var read = store.GetAsync("b"u8.ToArray());
+        var list = store.ListAsync(new KeyRange());
+        var watching = store.WatchAsync("a"u8.ToArray());
+        var session = host.Services.GetRequiredService<ISessionService>().CreateAsync();
+
+        using var watch = await watching;
+        KevaFailure?[] errors = [(await write).Error, (await read).Error, (await list).Error, watch.Error, (await session).Error];
+        Assert.All(errors, Assert.Null);
+        Assert.True((await store.GetAsync("a"u8.ToArray())).Found);
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_call_at_a_node_that_never_becomes_ready_has_an_error_and_no_result()
+    {
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddKeva(new StartOptions
+        {
+            WorkingDirectory = directory.FullName,
+            KevaAddress = $"127.0.0.1:{FreePorts.Next()}",
+            UserAddress = $"127.0.0.1:{FreePorts.Next()}",
+            NodeIdentity = "lonely",
+            Join = [$"127.0.0.1:{FreePorts.Next()}"],
+            Set = ["http.request-timeout=200ms", "http.leader-wait=100ms"],
+        });
+        using var host = builder.Build();
+        await host.StartAsync();
+        var store = host.Services.GetRequiredService<IKeyValueStore>();
+        var key = "a"u8.ToArray();
+
+        var write = await store.SetAsync(key, key);
+        var read = await store.GetAsync(key);
+        var list = await store.ListAsync(new KeyRange());
+        using var watch = await store.WatchAsync(key);
+        var session = await host.Services.GetRequiredService<ISessionService>().CreateAsync();
+        var held = await host.Services.GetRequiredService<ILockService>().AcquireAsync(key, UInt128.One, TimeSpan.Zero);
+        await host.StopAsync();
+
+        Func<object?>[] results =
+        [
+            () => write.Revision, () => write.Existed, () => write.Transaction, () => read.Found, () => read.Value, () => list.Keys,
+            () => list.Next, () => watch.Changes, () => session.Session, () => held.Fence,
+        ];
+        Assert.All(results, result => Assert.Throws<InvalidOperationException>(result));
+        var (error, _, _, _) = write;
+        Assert.Equal(KevaError.Joining, error?.Error);
+        Assert.All([$"{write}", $"{read}", $"{list}"], text => Assert.Contains("Joining", text, StringComparison.Ordinal));
     }
 
     private sealed class Worker(
@@ -232,7 +279,7 @@ public sealed class EmbeddedNodeTests : IDisposable
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
-            Assert.Null((await SetWhenServingAsync(keys, "any"u8.ToArray(), [])).Error);
+            Assert.Null((await keys.SetAsync("any"u8.ToArray(), default)).Error);
             Assert.True((await store.GetAsync("any"u8.ToArray())).Found);
             var session = (await sessions.CreateAsync(TimeSpan.FromMinutes(1))).Session;
             Assert.Null((await locks.AcquireAsync("lock"u8.ToArray(), session, TimeSpan.Zero, stoppingToken)).Error);

@@ -137,7 +137,7 @@ public sealed class SpaceTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var (one, other) = (cluster.Nodes[0], cluster.Nodes[1]);
-        Assert.Equal(0, (await one.OperateAsync("space", "create", "cache/")).ExitCode);
+        await one.DoAsync("space", "create", "cache/");
         var written = await one.Client.SetAsync("cache/x", "in the space");
         Assert.Equal("in the space", (await other.Client.GetAsync("cache/x")).Text);
 

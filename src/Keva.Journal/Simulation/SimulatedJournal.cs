@@ -26,6 +26,7 @@ public sealed class SimulatedJournal : IJournal
     private bool busy;
     private TimeSpan? began;
     private bool ended;
+    private bool awaitsSpace;
 
     /// <param name="disk">The disk, which may contain data from earlier runs of the node. Only one journal at a time may use it.</param>
     /// <param name="events">
@@ -51,6 +52,10 @@ public sealed class SimulatedJournal : IJournal
 
     public JournalStatistics Statistics => statistics with { BusyFor = began is { } start ? now() - start : TimeSpan.Zero };
 
+    private long TransactionBytes => transaction.Sum(write => write.PayloadBytes);
+
+    private bool HasRoom => !disk.IsFull || TransactionBytes < disk.ReserveBytes;
+
     public void Replay(GroupId group) => Enqueue(new Request(Write: null, DeleteThrough: null, group));
 
     public void Write(EventWrite write)
@@ -67,7 +72,7 @@ public sealed class SimulatedJournal : IJournal
     /// </summary>
     public void Crash()
     {
-        if (!ended && transaction.Count > 0 && !disk.IsFull && random.Next(2) == 0)
+        if (!ended && transaction.Count > 0 && HasRoom && random.Next(2) == 0)
         {
             Store();
         }
@@ -119,6 +124,7 @@ public sealed class SimulatedJournal : IJournal
         var latency = Latency();
         if (RunGuarded(FillTransaction))
         {
+            latency += TransferTime();
             schedule(latency, () => Finish(() => Commit(latency)));
         }
         else if (!ended)
@@ -196,7 +202,13 @@ public sealed class SimulatedJournal : IJournal
 
         if (disk.IsFull)
         {
-            Stall();
+            ReportFullDisk();
+        }
+
+        if (!HasRoom)
+        {
+            busy = true;
+            schedule(StallRetryInterval, () => Finish(() => Commit(StallRetryInterval)));
             return;
         }
 
@@ -211,27 +223,52 @@ public sealed class SimulatedJournal : IJournal
             events.Deleted(group, through);
         }
 
-        if (statistics.IsStalled)
+        ResumeIfThereIsSpace();
+    }
+
+    /// <summary>A journal that lives on its reserve stays stalled. It looks for free space even if nobody writes.</summary>
+    private void ResumeIfThereIsSpace()
+    {
+        if (!statistics.IsStalled)
+        {
+            return;
+        }
+
+        if (!disk.IsFull)
         {
             statistics = statistics with { IsStalled = false };
             events.Resumed();
         }
+        else if (!awaitsSpace)
+        {
+            awaitsSpace = true;
+            schedule(StallRetryInterval, () =>
+            {
+                awaitsSpace = false;
+                if (!ended && !busy)
+                {
+                    ResumeIfThereIsSpace();
+                }
+            });
+        }
     }
 
-    private void Stall()
+    private void ReportFullDisk()
     {
         if (!statistics.IsStalled)
         {
             statistics = statistics with { IsStalled = true };
             events.Stalled(new StorageProblem(StorageProblemKind.DiskFull, $"{File}: the disk is full"));
         }
-
-        busy = true;
-        schedule(StallRetryInterval, () => Finish(() => Commit(StallRetryInterval)));
     }
 
     private void Store()
     {
+        if (disk.IsFull)
+        {
+            disk.ReserveBytes -= TransactionBytes;
+        }
+
         disk.BeginTransaction();
         foreach (var write in transaction)
         {
@@ -258,7 +295,7 @@ public sealed class SimulatedJournal : IJournal
     private void Acknowledge(TimeSpan latency)
     {
         var rows = transaction.Sum(write => write.Rows.Length);
-        var bytes = transaction.Sum(write => write.PayloadBytes);
+        var bytes = TransactionBytes;
         var writes = transaction.Count;
         statistics = statistics with
         {
@@ -303,6 +340,9 @@ public sealed class SimulatedJournal : IJournal
         ended = true;
         schedule(TimeSpan.Zero, () => events.Failed(problem, cause));
     }
+
+    private TimeSpan TransferTime() =>
+        disk.BytesPerSecond is { } throughput ? TimeSpan.FromSeconds((double)TransactionBytes / throughput) : TimeSpan.Zero;
 
     private TimeSpan Latency() =>
         disk.MinimumLatency + (disk.MaximumLatency - disk.MinimumLatency) * random.NextDouble();

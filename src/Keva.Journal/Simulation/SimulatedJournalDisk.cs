@@ -22,8 +22,14 @@ public sealed class SimulatedJournalDisk
     /// <summary>A row as the disk stores it.</summary>
     internal readonly record struct StoredRow(JournalRow Row, uint Checksum);
 
-    /// <summary>Whether the disk is full. While it is, every write fails.</summary>
+    /// <summary>Whether the disk is full. While it is, every write fails, unless it fits into the journal's reserve.</summary>
     public bool IsFull { get; set; }
+
+    /// <summary>What the journal may still write while the disk is full; 0 if the journal has no reserve, or has used it up.</summary>
+    internal long ReserveBytes { get; set; }
+
+    /// <summary>How fast the disk writes, in addition to the latency of each transaction; null if the bytes take no time.</summary>
+    internal long? BytesPerSecond { get; set; }
 
     /// <summary>Whether the next write or sync fails permanently.</summary>
     public bool IsFailing { get; set; }

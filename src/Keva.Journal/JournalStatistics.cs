@@ -28,4 +28,7 @@ public readonly record struct JournalStatistics(
 {
     /// <summary>How long the current disk operation has lasted so far. Zero if there is none.</summary>
     public TimeSpan BusyFor { get; init; }
+
+    /// <summary>The latest cause of the present stall; null if there is no stall, or if the journal does not record the cause.</summary>
+    internal StorageProblemKind? StalledBy { get; init; }
 }

@@ -47,7 +47,7 @@ public sealed class SqliteJournal : IJournal
         this.options = options;
         this.path = path;
         ledger = new JournalLedger(path);
-        reserve = new ReserveFile(path + "-reserve", options.ReserveBytes);
+        reserve = new ReserveFile(path, options.ReserveBytes);
         thread = new Thread(Run) { Name = "keva-journal", IsBackground = true };
         thread.Start();
     }
@@ -146,7 +146,6 @@ public sealed class SqliteJournal : IJournal
     {
         try
         {
-            reserve.TryFill();
             while (TakeIncoming())
             {
                 foreach (var request in taken)
@@ -204,7 +203,7 @@ public sealed class SqliteJournal : IJournal
         {
             if (!stalled && UntilProbe <= TimeSpan.Zero && TryProbe())
             {
-                // The disk may have had no space for the reserve when the node started.
+                // Somebody may have deleted the file.
                 reserve.TryFill();
             }
 
@@ -269,9 +268,21 @@ public sealed class SqliteJournal : IJournal
                 // All groups share one file, so one pass reads the events of all groups.
                 storage.Replay(ledger);
                 replayed = true;
+                RequireReserve();
             }
 
             events.Replayed(request.Group, ledger.TakeReplayed(request.Group));
+        }
+    }
+
+    // If the disk was full before the start, its free space is the rest of the reserve. Ordinary writes must not use that space up.
+    private void RequireReserve()
+    {
+        if (!reserve.TryFill())
+        {
+            Stall(new StorageProblem(
+                StorageProblemKind.DiskFull,
+                $"{path}: the disk is too full for the journal's reserve. Free some space; the node then continues by itself."));
         }
     }
 
@@ -303,7 +314,7 @@ public sealed class SqliteJournal : IJournal
             FreeSpace();
             if (reserve.TryFill() && TryProbe())
             {
-                SetStalled(false);
+                SetStalled(cause: null);
                 events.Resumed();
             }
             else
@@ -359,9 +370,10 @@ public sealed class SqliteJournal : IJournal
 
     private void Stall(StorageProblem problem)
     {
-        if (!stalled)
+        var wasStalled = stalled;
+        SetStalled(problem.Kind);
+        if (!wasStalled)
         {
-            SetStalled(true);
             events.Stalled(problem);
         }
     }
@@ -479,12 +491,12 @@ public sealed class SqliteJournal : IJournal
         }
     }
 
-    private void SetStalled(bool value)
+    private void SetStalled(StorageProblemKind? cause)
     {
-        stalled = value;
+        stalled = cause is not null;
         lock (gate)
         {
-            statistics = statistics with { IsStalled = value };
+            statistics = statistics with { IsStalled = stalled, StalledBy = cause };
         }
     }
 

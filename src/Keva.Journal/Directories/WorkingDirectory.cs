@@ -214,6 +214,7 @@ public sealed class WorkingDirectory : IDisposable
         directory.RequireSame(name, cluster);
         directory.RequireSame(journal);
         directory.RequireJournal();
+        ReserveFile.ReleaseIfNeeded(directory.JournalPath);
         return directory;
     }
 

@@ -261,10 +261,12 @@ internal sealed class JournalFile : IJournalStorage
 
         using var handle = PrivateFile.OpenHandle(walPath, FileShare.ReadWrite);
 
+        // On a full disk, the checkpoints need a part of the last free space.
+        var length = Math.Min(bytes, (DiskSpace.FreeBytesFor(walPath) ?? long.MaxValue) / 2);
         try
         {
             var zeros = new byte[64 << 10];
-            for (var offset = 0L; offset < bytes; offset += zeros.Length)
+            for (var offset = 0L; offset < length; offset += zeros.Length)
             {
                 RandomAccess.Write(handle, zeros, offset);
             }

@@ -4,8 +4,12 @@ namespace Keva.Journal.Storage;
 /// A reserve of disk space: a file of zeros that the journal deletes when the disk is full, and creates again once
 /// there is space.
 /// </summary>
-internal sealed class ReserveFile(string path, long bytes)
+internal sealed class ReserveFile(string journalPath, long bytes)
 {
+    private const string Suffix = "-reserve";
+
+    private readonly string path = journalPath + Suffix;
+
     /// <summary>
     /// Whether so little space is left beside the reserve that the disk counts as full. The journal might still fit its writes into its
     /// files, but the checkpoint could not even store a deletion.
@@ -13,6 +17,17 @@ internal sealed class ReserveFile(string path, long bytes)
     public bool IsNeeded => bytes > 0 && DiskSpace.FreeBytesFor(path) < MinFreeBytes;
 
     private long MinFreeBytes => Math.Min(bytes / 8, 4 << 20);
+
+    /// <summary>Call this before a node opens its files, which needs space. The disk may have filled while the node was stopped.</summary>
+    public static void ReleaseIfNeeded(string journalPath)
+    {
+        var file = new FileInfo(journalPath + Suffix);
+        var reserve = new ReserveFile(journalPath, file.Exists ? file.Length : 0);
+        if (reserve.IsNeeded)
+        {
+            reserve.TryRelease();
+        }
+    }
 
     /// <summary>Creates the file if it does not exist. Returns false if there is no space for it.</summary>
     public bool TryFill()

@@ -84,6 +84,24 @@ public sealed class DiskFullTests(ITestOutputHelper output)
     }
 
     [FactIfMayMount]
+    public async Task A_node_whose_disk_has_filled_while_it_was_stopped_starts_and_serves_only_reads_and_deletions()
+    {
+        using var disk = new SmallDisk(mebibytes: 120);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, Settings, _ => Path.Combine(disk.Path, "data"));
+        var node = cluster.Nodes[0];
+        Assert.True((await node.Client.SetAsync("before", "kept")).IsSuccess);
+        await node.StopAsync();
+        disk.Fill();
+
+        node.Start();
+        await node.WaitUntilReadyAsync();
+
+        Assert.Equal("disk_full", (await node.Client.SetAsync("after", "x")).Code);
+        Assert.Equal("kept", (await node.Client.GetAsync("before")).Text);
+        Assert.True((await node.DeletePrefixAsync("before")).IsSuccess);
+    }
+
+    [FactIfMayMount]
     public async Task On_a_full_disk_spread_keys_can_be_listed_and_watched()
     {
         using var disk = new SmallDisk(DiskMebibytes);

@@ -173,6 +173,20 @@ public sealed class SqliteJournalTests : IDisposable
     }
 
     [Fact]
+    public void A_journal_that_starts_without_space_for_its_reserve_is_stalled_and_still_stores_writes()
+    {
+        var options = SqliteJournalHarness.Options with { ReserveBytes = 1L << 60 };
+        using var journal = new LogJournal(listener => SqliteJournal.Open(JournalPath, listener, options), events, JournalPath);
+        Recover(journal, Group);
+        Assert.Equal(StorageProblemKind.DiskFull, journal.Statistics.StalledBy);
+
+        journal.Enqueue(Append(1, Batch(1, 1, 1)));
+
+        Assert.True(events.Wait(listener => listener.PersistedWrites.Count == 1, Deadline));
+        Assert.Equal((1, 0), (events.StallCount, events.ResumeCount));
+    }
+
+    [Fact]
     public void An_idle_journal_detects_a_full_disk()
     {
         var storage = new FaultyStorage(JournalFile.Open(JournalPath, Probing));

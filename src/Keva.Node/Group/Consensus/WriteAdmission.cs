@@ -25,6 +25,9 @@ internal sealed class WriteAdmission : IGatedLog
     // On a full disk, commands stop entering the log once this much waits for the disk. The reserve must also take votes.
     private const long MaxPendingOnFullDisk = 1 << 20;
 
+    // Full disks may not take the commands that expire records, and reads and deletions must continue. So they wait only this long.
+    private static readonly TimeSpan MaxWaitForExpiryOnFullDisk = TimeSpan.FromSeconds(2);
+
     private readonly RaftDriver driver;
     private readonly RaftActorPorts ports;
     private readonly RaftActorSetup setup;
@@ -37,6 +40,7 @@ internal sealed class WriteAdmission : IGatedLog
     // Null for a quota without keys that may be evicted.
     private readonly EvictionSchedule?[] evictionByQuota;
     private readonly OverdueRecords overdue = new();
+    private TimeSpan expiryBegan;
     private Term ledTerm;
     private bool quorumHasDiskSpace = true;
 
@@ -70,8 +74,12 @@ internal sealed class WriteAdmission : IGatedLog
     /// <summary>Whether a write waits for something that no message announces, so that the actor must check again soon.</summary>
     public bool IsWaiting => !gate.IsEmpty || IsExpiring;
 
-    // Full disks may not take the commands that expire the records, and reads and deletions must continue.
-    public bool IsExpiring => driver.IsLeader && (ledTerm != Core.Term || !overdue.AreGone) && Disks == DiskCapacity.Enough;
+    public bool IsExpiring => driver.IsLeader && (ledTerm != Core.Term || !overdue.AreGone) && Disks switch
+    {
+        DiskCapacity.Enough => true,
+        DiskCapacity.OnlyReserve => ledTerm != Core.Term || setup.Now() - expiryBegan < MaxWaitForExpiryOnFullDisk,
+        _ => false,
+    };
 
     public DiskCapacity Disks
     {
@@ -120,7 +128,7 @@ internal sealed class WriteAdmission : IGatedLog
     }
 
     /// <summary>Call this if the leader has not run for a while. It has expired no record in that time.</summary>
-    public void OnPause() => overdue.Begin(Core.Log.LastIndex);
+    public void OnPause() => BeginExpiry();
 
     /// <summary>While the machine slept, keys have expired, and the store's timers have stood still. Call this regularly.</summary>
     public void CheckForSleep()
@@ -314,6 +322,12 @@ internal sealed class WriteAdmission : IGatedLog
 
     private bool KnowsQuotas(NodeId peer) => connected.GetValueOrDefault(peer)?.Abilities.HasFlag(NodeAbilities.Quotas) == true;
 
+    private void BeginExpiry()
+    {
+        expiryBegan = setup.Now();
+        overdue.Begin(Core.Log.LastIndex);
+    }
+
     // A new leader counts the writes that its predecessors have admitted, and that the store has not applied yet.
     private void CheckNewTerm()
     {
@@ -324,7 +338,7 @@ internal sealed class WriteAdmission : IGatedLog
 
         ledTerm = Core.Term;
         quorumHasDiskSpace = true;
-        overdue.Begin(Core.Log.LastIndex);
+        BeginExpiry();
         Capacity.Refresh(Core.Configuration, leads: true, setup.Now());
         for (var index = LogIndex.Max(driver.AppliedIndex, Core.Log.Start.Index).Next(); index <= Core.Log.LastIndex; index = index.Next())
         {

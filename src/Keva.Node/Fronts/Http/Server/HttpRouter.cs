@@ -49,7 +49,7 @@ internal sealed class HttpRouter
         cors = new MemberCors(members);
         var page = new DashboardPage(members);
         var health = new HealthEndpoint(service);
-        var described = new ClusterEndpoint(service, options);
+        var described = new ClusterEndpoint(service, options, services.Clock);
         HttpRoute[] own =
         [
             new(

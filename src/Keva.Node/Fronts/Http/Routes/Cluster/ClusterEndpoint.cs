@@ -12,9 +12,9 @@ using Keva.Node.Service.Operations;
 namespace Keva.Node.Fronts.Http.Routes.Cluster;
 
 /// <summary><c>GET /v1/cluster</c>: returns the cluster as this node sees it. Works without a leader, too.</summary>
-internal sealed class ClusterEndpoint(IKeyStore service, KevaHttpOptions options)
+internal sealed class ClusterEndpoint(IKeyStore service, KevaHttpOptions options, TimeProvider clock)
 {
-    private long LargestWrite => (long)options.MaxKeyBytes + options.MaxValueBytes;
+    private readonly SharedClusterModel models = new(view => ToModel(view, view.EvaluateSpaces(), LargestWriteOf(options)), clock);
 
     public ValueTask HandleAsync(HttpExchange exchange)
     {
@@ -24,9 +24,8 @@ internal sealed class ClusterEndpoint(IKeyStore service, KevaHttpOptions options
         }
 
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
-        var view = service.View;
         var reserved = exchange.Services.ReservedBytes();
-        var model = ToModel(view, view.EvaluateSpaces()) with
+        var model = models.For(service.View) with
         {
             FullQuotas = FindFullQuotas(exchange),
             ReservedBytes = reserved > 0 ? reserved : null,
@@ -74,7 +73,9 @@ internal sealed class ClusterEndpoint(IKeyStore service, KevaHttpOptions options
         LostVote = member.LostVote,
     };
 
-    private ClusterModel ToModel(ClusterView view, IReadOnlyList<SpaceHealth> spaces) => new(
+    private static long LargestWriteOf(KevaHttpOptions limits) => (long)limits.MaxKeyBytes + limits.MaxValueBytes;
+
+    private static ClusterModel ToModel(ClusterView view, IReadOnlyList<SpaceHealth> spaces, long largestWrite) => new(
         Cluster: view.ClusterName,
         Leader: view.LeaderMember?.Name,
         Term: view.Term.Value,
@@ -89,14 +90,14 @@ internal sealed class ClusterEndpoint(IKeyStore service, KevaHttpOptions options
         Members: [.. view.Members.Select(ToModel)],
         Health: HealthModels.ToModel(view.EvaluateAll(spaces)),
         NodeId: view.Self.ToString(),
-        FullVoters: FullVoters.Of(view, spaces, LargestWrite));
+        FullVoters: FullVoters.Of(view, spaces, largestWrite));
 
     /// <summary>An application does not learn the prefixes of other applications.</summary>
     private string[]? FindFullQuotas(HttpExchange exchange)
     {
         var rights = exchange.Token?.Rights ?? AccessRights.Unlimited;
         var full = exchange.Services.MeasureQuotas()
-            .Where(quota => StoreLimit.IsReached(quota.Capacity.UsedBytes, quota.Capacity.MaxBytes, LargestWrite))
+            .Where(quota => StoreLimit.IsReached(quota.Capacity.UsedBytes, quota.Capacity.MaxBytes, LargestWriteOf(options)))
             .Select(quota => quota.Prefix)
             .Where(prefix => rights.MayObserve || rights.MayReadAnyBelow(Encoding.UTF8.GetBytes(prefix)))
             .ToArray();

@@ -1,0 +1,43 @@
+using Keva.Node.Fronts.Http.Routes.Cluster;
+using Keva.Node.Gateway;
+
+namespace Keva.Tests.Node.Fronts.Http;
+
+public sealed class SharedClusterModelTests
+{
+    private readonly ManualTime time = new();
+    private readonly List<ClusterView> described = [];
+    private readonly ClusterView view = Views.Leading("host1");
+    private readonly SharedClusterModel models;
+
+    public SharedClusterModelTests() => models = new SharedClusterModel(
+        next =>
+        {
+            described.Add(next);
+            return null!;
+        },
+        time);
+
+    [Fact]
+    public void Two_hundred_polls_in_a_second_cause_five_evaluations()
+    {
+        for (var poll = 0; poll < 200; poll++)
+        {
+            models.For(view);
+            time.Advance(TimeSpan.FromMilliseconds(5));
+        }
+
+        Assert.Equal(5, described.Count);
+    }
+
+    [Fact]
+    public void A_new_view_is_described_at_once()
+    {
+        var stopping = view with { IsStopping = true };
+
+        models.For(view);
+        models.For(stopping);
+
+        Assert.Equal([view, stopping], described);
+    }
+}

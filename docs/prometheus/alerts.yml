@@ -136,7 +136,7 @@ groups:
           summary: "{{ $labels.instance }} is unfit to lead: {{ $labels.reason }}"
           action: "The leaders move to healthy nodes by themselves. keva cluster status names the cause, and the nodes that must keep running."
 
-      # A node with a full disk can neither vote nor write. Four hours are enough time to act.
+      # A node with a full disk has only its reserve left. Four hours are enough time to act.
       - alert: KevaDiskFillsUp
         expr: predict_linear(keva_disk_free_bytes[1h], 4 * 3600) < 0 and keva_disk_free_bytes < 0.3 * keva_disk_size_bytes
         for: 15m

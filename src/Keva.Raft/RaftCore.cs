@@ -258,6 +258,9 @@ public sealed class RaftCore : IRoleTransitions
     /// <summary>Tells the core whether the disk accepts writes. If the disk does not, a leader tries to hand over its leadership.</summary>
     public void SetCanPersist(bool canPersist) => state.CanPersist = canPersist;
 
+    /// <inheritdoc cref="RaftState.UsesReserve"/>
+    internal bool UsesReserve { get => state.UsesReserve; set => state.UsesReserve = value; }
+
     /// <summary>The index of the log entry that has set <see cref="Configuration"/>.</summary>
     internal LogIndex ConfigurationIndex => state.Configurations.LatestIndex;
 

@@ -85,8 +85,14 @@ internal sealed class RaftState
     /// <summary>Reads of this server's clients that no leader has confirmed yet.</summary>
     public LocalReads LocalReads { get; }
 
-    /// <summary>Whether the disk accepts writes. If it does not, this server neither campaigns nor accepts proposals.</summary>
+    /// <summary>Whether the disk accepts all writes. If it does not, this server accepts only proposals that may use the reserve.</summary>
     public bool CanPersist { get; set; } = true;
+
+    /// <summary>Whether the disk is only full, and the journal's reserve still takes small writes, such as votes.</summary>
+    public bool UsesReserve { get; set; }
+
+    /// <summary>Whether this server can expect its next vote to reach the disk.</summary>
+    public bool CanStoreVote => CanPersist || UsesReserve;
 
     /// <summary>Says whether a follower should take over the leadership only if no other follower can.</summary>
     public Func<NodeId, bool> IsLastResort { get; set; } = static _ => false;
@@ -209,12 +215,12 @@ internal sealed class RaftState
     public ulong NewTermIdentity() => (ulong)(firstWireReadId ^ Now.Ticks) | (1UL << 63);
 
     /// <summary>
-    /// Whether this server may campaign: it is a voter, and its disk accepts writes. A server that is being removed may be the
-    /// only one whose log is complete enough to win. So it may campaign until its removal is committed, but it does not count its own vote
-    /// (§4.2.2).
+    /// Whether this server may campaign: it is a voter, and it can store its vote. On a full disk, it queues only one vote at a time. A
+    /// server that is being removed may be the only one whose log is complete enough to win. So it may campaign until its removal is
+    /// committed, but it does not count its own vote (§4.2.2).
     /// </summary>
     public bool CanCampaign =>
-        CanPersist
+        (CanPersist || (UsesReserve && DurableHardState == HardState))
         && !IsStopping
         && !Abstains
         && Quarantine is null

@@ -111,6 +111,7 @@ internal sealed class GroupHost : IDisposable
         {
             Group = group,
             JournalBusyFor = setup.JournalBusyFor,
+            JournalStalledBy = setup.JournalStalledBy,
             BootClock = setup.BootClock,
             Memory = memory,
             Revisions = setup.Revisions,

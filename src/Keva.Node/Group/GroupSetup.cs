@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Keva.Journal;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Feeds;
@@ -27,6 +28,9 @@ internal sealed record GroupSetup(
 {
     /// <summary>The statistics of group 0's gateway, which cover all groups.</summary>
     public GatewayStatistics? Requests { get; init; }
+
+    /// <inheritdoc cref="JournalStatistics.StalledBy"/>
+    public Func<StorageProblemKind?> JournalStalledBy { get; init; } = static () => null;
 
     public NodeQuarantine Quarantine { get; init; } = NodeQuarantine.InMemory();
 

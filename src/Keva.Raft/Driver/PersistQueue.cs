@@ -19,6 +19,9 @@ internal sealed class PersistQueue(GroupId group, HardState hardState, IJournalP
     /// <summary>The hard state that is on disk.</summary>
     public HardState DurableHardState { get; private set; } = hardState;
 
+    /// <summary>Whether a write is not durable yet.</summary>
+    public bool IsWaiting => persistedSequence < lastSequence;
+
     /// <summary>Whether <paramref name="current"/> is on disk, and no write of another hard state is pending.</summary>
     public bool IsHardStateDurable(HardState current) => hardStateWrites.Count == 0 && DurableHardState == current;
 

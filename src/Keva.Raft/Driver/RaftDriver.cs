@@ -13,6 +13,9 @@ namespace Keva.Raft.Driver;
 /// </summary>
 public sealed class RaftDriver
 {
+    // If a full disk completes no write for this many election timeouts, its reserve counts as used up.
+    private const int TimeoutsForReserve = 8;
+
     private readonly GroupId group;
     private readonly RaftOptions options;
     private readonly RaftCore core;
@@ -27,6 +30,8 @@ public sealed class RaftDriver
     private long unappliedBytes;
     private Leadership leadership;
     private int ticksUntilHandover;
+    private int ticksWaitedForReserve;
+    private bool lacksOnlySpace;
     private bool hasDamagedCheckpoint;
     private (ClusterConfiguration? Configuration, bool IsCommitted) notifiedConfiguration;
 
@@ -105,8 +110,16 @@ public sealed class RaftDriver
     // followers that lag far behind.
     private bool MustStepDown => !CanPersist || IsStopping || hasDamagedCheckpoint;
 
+    private bool IsReserveUsedUp => ticksWaitedForReserve >= TimeoutsForReserve * options.ElectionTicks;
+
     public void Tick(TimeSpan now)
     {
+        if (core.UsesReserve && writes.IsWaiting)
+        {
+            ticksWaitedForReserve++;
+            UpdateReserve();
+        }
+
         core.SetNow(now);
         core.Tick();
         outgoingSnapshots.Tick();
@@ -192,6 +205,8 @@ public sealed class RaftDriver
     public void OnPersisted(long sequence)
     {
         writes.OnPersisted(sequence);
+        ticksWaitedForReserve = 0;
+        UpdateReserve();
         core.OnPersisted(sequence, writes.DurableHardState);
         writes.Release();
     }
@@ -263,19 +278,29 @@ public sealed class RaftDriver
     /// <summary>The latest term that is on disk. This server sends no message with a later term.</summary>
     public Term DurableTerm => writes.DurableHardState.Term;
 
-    public void OnJournalStalled()
+    /// <summary>Called when the journal does not accept all writes. Further calls update the cause.</summary>
+    /// <param name="isOnlyFull">Whether the disk works, so that the journal's reserve may take votes and small entries.</param>
+    public void OnJournalStalled(bool isOnlyFull = false)
     {
-        // These proposals were admitted while the disk still worked.
-        router.ProposeFromInbox();
-        CanPersist = false;
-        ticksUntilHandover = 0;
-        core.SetCanPersist(false);
+        if (CanPersist)
+        {
+            // These proposals were admitted while the disk still worked.
+            router.ProposeFromInbox();
+            CanPersist = false;
+            ticksUntilHandover = 0;
+            core.SetCanPersist(false);
+        }
+
+        lacksOnlySpace = isOnlyFull;
+        UpdateReserve();
     }
 
     public void OnJournalResumed()
     {
         CanPersist = true;
         core.SetCanPersist(true);
+        lacksOnlySpace = false;
+        UpdateReserve();
     }
 
     /// <summary>
@@ -375,6 +400,8 @@ public sealed class RaftDriver
         writes.DeliverDeferred();
         NotifyClients(ready);
     }
+
+    private void UpdateReserve() => core.UsesReserve = lacksOnlySpace && !IsReserveUsedUp;
 
     // If no other server can take the leadership now, try again with the next tick.
     private void TryHandOver() => ticksUntilHandover = core.TransferLeadership(null) ? options.ElectionTicks : 0;

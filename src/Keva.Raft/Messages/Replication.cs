@@ -48,8 +48,8 @@ public sealed record HeartbeatRequest(Term Term, LogIndex CommitIndex, long Roun
 }
 
 /// <summary>
-/// The answer to a <see cref="HeartbeatRequest"/>. <paramref name="CanPersist"/> is false while the sender's disk accepts no writes: such a
-/// server should not become leader. The sender promises not to help any other server become leader for the duration
+/// The answer to a <see cref="HeartbeatRequest"/>. <paramref name="CanPersist"/> is false while the sender's disk accepts no writes: other
+/// servers make better leaders. The sender promises not to help any other server become leader for the duration
 /// <paramref name="LeaseTime"/>. This period starts when the leader began this round of heartbeats (§6.4.1). Its length depends on the
 /// sender's election timeout, so it may differ between servers.
 /// </summary>

@@ -48,6 +48,9 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
     /// <summary>Whether the follower's disk accepts writes, as the follower has reported.</summary>
     public bool CanPersist { get; set; } = true;
 
+    /// <summary>Whether the follower has reported <see cref="CanPersist"/> in this term. Until then, the leader only assumes it.</summary>
+    public bool HasReportedDisk { get; set; }
+
     /// <summary>
     /// For this long after a heartbeat, the follower will not help any other server become leader. The initial value does not limit the
     /// leader's lease, because no lease relies on a follower that has not answered yet.

@@ -135,20 +135,26 @@ internal sealed class ProgressTracker(RaftState state)
         Majority.Count(state.Configuration, id => id == state.Self || (ByNode.TryGetValue(id, out var progress) && progress.IsActive))
             == VoteResult.Won;
 
+    private bool IsLeaving => state.IsStopping || !state.Configuration.IsVoter(state.Self);
+
+    /// <summary>Whether the follower's disk allows a handover. A leader that is leaving also tries a follower with a full disk.</summary>
+    public bool HasDiskToLead(PeerProgress progress) => IsLeaving || HasWorkingDisk(progress);
+
     /// <summary>Of the followers that can lead, returns the one with the most entries, unless it is the last choice.</summary>
     public NodeId? BestSuccessor()
     {
-        if (!state.CanPersist && !OthersCanElect())
+        if (!state.CanPersist && !IsLeaving && !OthersCanElect())
         {
-            // This server cannot write a vote to its disk, and the others cannot elect a leader without that vote. So this server continues
-            // to lead.
+            // The election would depend on a disk that may not store its vote. And without a majority of working disks, no other leader
+            // could accept more writes than this one. So this server continues to lead.
             return null;
         }
 
         NodeId? best = null;
         foreach (var (id, progress) in ByNode)
         {
-            if (state.Configuration.IsVoter(id) && progress is { IsActive: true, CanPersist: true, State: not ReplicationState.Snapshot }
+            if (state.Configuration.IsVoter(id) && progress is { IsActive: true, State: not ReplicationState.Snapshot }
+                && HasDiskToLead(progress)
                 && (best is null || RankOf(id).CompareTo(RankOf(best.Value)) > 0))
             {
                 best = id;
@@ -158,8 +164,8 @@ internal sealed class ProgressTracker(RaftState state)
         return best;
 
         // A new leader counts all followers as active. So a follower that has acknowledged nothing in this term may be dead.
-        (bool, bool, long) RankOf(NodeId id) =>
-            (ByNode[id].MatchIndex > LogIndex.Zero, !state.IsLastResort(id), ByNode[id].MatchIndex.Value);
+        (bool, bool, bool, long) RankOf(NodeId id) =>
+            (ByNode[id].CanPersist, ByNode[id].MatchIndex > LogIndex.Zero, !state.IsLastResort(id), ByNode[id].MatchIndex.Value);
     }
 
     /// <summary>
@@ -184,6 +190,19 @@ internal sealed class ProgressTracker(RaftState state)
 
     private bool OthersCanElect() =>
         Majority.Count(state.Configuration, id =>
-            id != state.Self && ByNode.TryGetValue(id, out var progress) && progress is { IsActive: true, CanPersist: true })
+            id != state.Self && ByNode.TryGetValue(id, out var progress) && progress.IsActive && HasWorkingDisk(progress))
             == VoteResult.Won;
+
+    private bool HasWorkingDisk(PeerProgress progress)
+    {
+        if (progress.CanPersist)
+        {
+            // Disks often fill together. If new leaders with full disks assumed the best, they would hand over to each other for ever.
+            return state.CanPersist || progress.HasReportedDisk;
+        }
+
+        // The follower's reserve has taken entries that this server cannot store.
+        var last = state.Log.LastIndex;
+        return !state.CanStoreVote && state.Log.DurableIndex < last && progress.MatchIndex == last;
+    }
 }

@@ -20,7 +20,7 @@ internal sealed class CandidateRole(RaftState state, IRoleTransitions changes) :
     /// </summary>
     public override void Tick()
     {
-        if (ownVoteCounted || !State.CanPersist)
+        if (ownVoteCounted || !State.CanStoreVote)
         {
             base.Tick();
         }

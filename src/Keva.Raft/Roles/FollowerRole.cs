@@ -6,6 +6,9 @@ namespace Keva.Raft.Roles;
 /// <summary>Receives entries from the leader, and campaigns if it no longer hears from one (§3.4).</summary>
 internal sealed class FollowerRole : Role
 {
+    // A server with a full disk campaigns this many election timeouts later, so that a server with disk space wins if it can.
+    private const int TimeoutsOnFullDisk = 2;
+
     private readonly int electionTimeout;
     private readonly HistoryCheck history;
     private int ticksSinceContact;
@@ -30,10 +33,12 @@ internal sealed class FollowerRole : Role
     // tick.
     public override int TicksUntilDue => State.LocalReads.IsEmpty ? Math.Max(1, electionTimeout - ticksSinceContact) : 1;
 
+    private int TicksUntilCampaign => electionTimeout + (State.CanPersist ? 0 : TimeoutsOnFullDisk * State.Options.ElectionTicks);
+
     public override void Tick()
     {
         // A server that cannot campaign may stay a follower without a leader for years, so the count must not overflow.
-        if (ticksSinceContact < electionTimeout)
+        if (ticksSinceContact < TicksUntilCampaign)
         {
             ticksSinceContact++;
         }
@@ -50,14 +55,13 @@ internal sealed class FollowerRole : Role
             return;
         }
 
-        if (State.CanCampaign && !State.IsInstallingSnapshot)
+        if (ticksSinceContact >= TicksUntilCampaign && State.CanCampaign && !State.IsInstallingSnapshot)
         {
             Changes.BecomePreCandidate();
         }
         else
         {
-            // This server cannot campaign. It still forgets the leader, so that its clients do not wait for a leader that is
-            // gone.
+            // This server does not campaign. It still forgets the leader, so that its clients do not wait for a leader that is gone.
             State.Leader = NodeId.None;
         }
     }

@@ -126,7 +126,8 @@ internal sealed class LeaderRole : Role
         var chosen = target ?? followers.BestSuccessor();
         if (chosen is not { } successor
             || !followers.ByNode.TryGetValue(successor, out var progress)
-            || !State.Configuration.IsVoter(successor))
+            || !State.Configuration.IsVoter(successor)
+            || !followers.HasDiskToLead(progress))
         {
             return false;
         }
@@ -345,6 +346,7 @@ internal sealed class LeaderRole : Role
         }
 
         progress.CanPersist = message.CanPersist;
+        progress.HasReportedDisk = true;
         progress.LeaseTime = message.LeaseTime;
         progress.AppliedIndex = LogIndex.Max(progress.AppliedIndex, message.AppliedIndex);
         progress.StateHash = message.StateHash;

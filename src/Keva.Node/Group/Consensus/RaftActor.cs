@@ -93,7 +93,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         ports = new RaftActorPorts(collaborators, Self, core.Log, OnChangeEnded) { Complete = Complete };
         stamper = new RevisionStamper(setup.Revisions, connected, (peer, reading) => ports.Send(peer, setup.Group, reading));
         stamper.Recover(core.Log);
-        journal = new JournalMonitor(setup.JournalBusyFor);
+        journal = new JournalMonitor(setup.JournalBusyFor, setup.JournalStalledBy);
         driver = new RaftDriver(setup.Group, options, core, ports.AsPorts(), server.Reset)
         {
             PrefaceOf = stamper.PrefaceOf,
@@ -362,17 +362,16 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         CheckJournal();
     }
 
-    // A hung disk is treated like a full disk: the journal counts as unable to write, and the node must not be the leader.
+    // A hung disk is treated like a read-only disk: the journal counts as unable to write, and the node must not be the leader.
     private void CheckJournal()
     {
-        var takesWrites = journal.Check() == JournalCondition.TakesWrites;
-        if (takesWrites && !driver.CanPersist)
+        if (journal.Check() == JournalCondition.TakesWrites)
         {
             driver.OnJournalResumed();
         }
-        else if (!takesWrites && driver.CanPersist)
+        else
         {
-            driver.OnJournalStalled();
+            driver.OnJournalStalled(journal.LacksOnlySpace);
         }
     }
 
@@ -599,6 +598,9 @@ public sealed record RaftActorSetup(
 
     /// <summary>Returns how long the journal's current disk operation has lasted.</summary>
     public Func<TimeSpan> JournalBusyFor { get; init; } = () => TimeSpan.Zero;
+
+    /// <inheritdoc cref="JournalStatistics.StalledBy"/>
+    internal Func<StorageProblemKind?> JournalStalledBy { get; init; } = static () => null;
 
     /// <inheritdoc cref="StoreStatistics.IsWatched"/>
     internal Func<bool> IsWatched { get; init; } = static () => false;

@@ -1,6 +1,7 @@
 using System.Reflection;
 using Keva.Simulator.Actors;
 using Keva.Simulator.Applications.Features;
+using Keva.Simulator.Applications.Overloads;
 using Keva.Simulator.Applications.Wire;
 using Keva.Simulator.Faults;
 using Keva.Simulator.Plans;
@@ -37,6 +38,12 @@ internal sealed class ApplicationRun(ApplicationWorld world, ApplicationPlan pla
 
     public static SeedResult Run(WorkerJob job, CapturedThreadPool pool, Action<string>? trace)
     {
+        if (job.Script is null && OverloadPlan.OwnsSeed(job.Seed))
+        {
+            var overload = OverloadPlan.Draw(job.Seed);
+            return Run(job, pool, trace, overload.Cluster, started => OverloadRun.Run(started, overload));
+        }
+
         var chance = new SeededRandom((int)SplitMix64.Mix((ulong)job.Seed));
         var drawn = ApplicationPlan.Draw(chance);
         var script = job.Script?.Load<Action<ApplicationWorld>>();
@@ -44,8 +51,13 @@ internal sealed class ApplicationRun(ApplicationWorld world, ApplicationPlan pla
         var nodes = script is null
             ? drawn.DrawCluster(chance) with { Age = AgePlan.Of(job.Seed) }
             : SimulationPlan.OfScript(founders: 3, joiners, DefaultSettings.Value);
+        return Run(job, pool, trace, nodes, script ?? (started => new ApplicationRun(started, drawn).Run()));
+    }
+
+    private static SeedResult Run(
+        WorkerJob job, CapturedThreadPool pool, Action<string>? trace, SimulationPlan nodes, Action<ApplicationWorld> script)
+    {
         var cluster = new SimulatedCluster(job.Seed, trace, nodes) { World = { Pool = pool }, Trace = { KeepsSteps = false } };
-        script ??= started => new ApplicationRun(started, drawn).Run();
         return SeedRun.Run(cluster, _ => script(new ApplicationWorld(cluster))) with { HasApplications = true };
     }
 

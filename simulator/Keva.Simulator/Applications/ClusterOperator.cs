@@ -52,6 +52,9 @@ internal sealed class ClusterOperator(ApplicationWorld world)
 
     public void RevokeToken() => Write("revoke the token", TransactionStep.Delete(TokenKey()));
 
+    public void WriteAsApplication(Transaction transaction) => Repeat("write with the applications' token", async services =>
+        (await services.Keys.WriteAsync(new WriteRequest(transaction) { Caller = TokenName })).Error);
+
     /// <summary>Begins to move the keys, and does not wait for the end of the move.</summary>
     public void Spread(string prefix)
     {

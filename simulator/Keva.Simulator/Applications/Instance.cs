@@ -108,6 +108,9 @@ internal sealed class Instance
         return true;
     });
 
+    /// <summary>Lets work go on in the background. If the work throws, the run fails.</summary>
+    public void Run(Task work) => _ = FailRunOnErrorAsync(work);
+
     /// <summary>Repeats a step with random pauses, until the instance stops. The step may throw only the client's errors.</summary>
     public void Repeat(double maxPauseSeconds, Func<Task> step)
     {

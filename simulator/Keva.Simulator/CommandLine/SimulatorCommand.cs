@@ -29,6 +29,7 @@ internal static class SimulatorCommand
         var backups = new Option<bool>("--backups") { Description = "Take only seeds with scheduled backups and their changes." };
         var versions = new Option<bool>("--versions") { Description = "Take only seeds with backups and versions of keys." };
         var applications = new Option<bool>("--applications") { Description = "Let applications use the real client and its recipes." };
+        var overloads = new Option<bool>("--overloads") { Description = "Take only seeds of applications with an overload or full disks." };
         var operations = new Option<bool>("--operations") { Description = "Let a supervisor restart, replace and scale the nodes." };
         var old = new Option<bool>("--old") { Description = "Take only seeds with an old cluster. Combines with the other choices." };
         var replay = new Option<bool>("--replay") { Description = "With --applications: compare each trace with another process's." };
@@ -58,7 +59,7 @@ internal static class SimulatorCommand
         var root = new RootCommand("Runs whole Keva clusters on one thread from one seed, with everything going wrong that may.")
         {
             seeds, first, moves, repairs, caches, ranges, order, seed, trace, threads, stopAfter, situations, planted, only, noted, note,
-            stalls, rollbacks, founders, transactions, backups, versions, applications, operations, old, replay, awake,
+            stalls, rollbacks, founders, transactions, backups, versions, applications, overloads, operations, old, replay, awake,
         };
         root.SetAction(result =>
         {
@@ -79,8 +80,10 @@ internal static class SimulatorCommand
             all = result.GetValue(backups) ? BackupPlan.SeedsFrom(from) : all;
             all = result.GetValue(versions) ? BackupPlan.SeedsFrom(from).Where(BackupPlan.HasVersions) : all;
             all = result.GetValue(caches) ? CachePlan.SeedsFrom(from) : all;
+            all = result.GetValue(overloads) ? OverloadPlan.SeedsFrom(from) : all;
             int[] chosen = [.. (result.GetValue(old) ? all.Where(AgePlan.OwnsSeed) : all).Take(count)];
-            var kind = new SeedKind(result.GetValue(applications), result.GetValue(replay), result.GetValue(operations));
+            var hasApplications = result.GetValue(applications) || result.GetValue(overloads);
+            var kind = new SeedKind(hasApplications, result.GetValue(replay), result.GetValue(operations));
             if (result.GetValue(awake) is { Length: > 0 } names)
             {
                 return BugActivator.Run(names, chosen, result.GetValue(threads), kind);

@@ -33,6 +33,9 @@ internal sealed class StoreRules(StateMachine model, WatchRules watches, LockRul
     /// <summary>Called for each key that has expired, was evicted, or was deleted together with all keys of a prefix.</summary>
     public Action<string>? OnEnded { get; init; }
 
+    /// <summary>Called for each committed change of a key.</summary>
+    public Action<KeyChange>? OnChanged { get; set; }
+
     /// <summary>Whether the values of a key are unique numbers, so that the key's history can be checked here.</summary>
     public required Func<ReadOnlyMemory<byte>, bool> HasNumberedValue { get; init; }
 
@@ -59,6 +62,7 @@ internal sealed class StoreRules(StateMachine model, WatchRules watches, LockRul
             foreach (var change in changes.Where(change => !SystemKeys.Contains(change.Record.Key.Span)))
             {
                 watches.OnCommitted(change);
+                OnChanged?.Invoke(change);
 
                 // Group 0 has only a part of the history of a key that moves.
                 if (!HasNumberedValue(change.Record.Key) || MovingKeys.IndexOf(change.Record.Key.Span) >= 0)

@@ -24,7 +24,7 @@ internal abstract class Feature
     }
 
     /// <summary>The errors after which, by the manual, a write may have happened.</summary>
-    protected static bool IsUnknown(KevaException error) => error.Code == KevaException.NoAnswer || error.Status is 500 or 504;
+    public static bool IsUnknown(KevaException error) => error.Code == KevaException.NoAnswer || error.Status is 500 or 504;
 
     protected static async Task<(Dictionary<string, KevaKey> Keys, long Revision)> ListAsync(
         KevaClient client, string prefix, CancellationToken cancellation = default)

@@ -16,6 +16,8 @@ namespace Keva.Simulator.Applications.Wire;
 internal sealed class SimulatedRequest(
     SimulatedCluster cluster, ClientLink link, HttpRequestMessage message, byte[] body, Destination destination, long number)
 {
+    private const int MaxTracedBytes = 4096;
+
     private readonly TaskCompletionSource<HttpResponseMessage> response = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Pipe content = new(new PipeOptions(pauseWriterThreshold: 0, useSynchronizationContext: false));
     private readonly Direction toClient = new(cluster, link.Host);
@@ -116,7 +118,7 @@ internal sealed class SimulatedRequest(
         var passage = RequestPassage ?? link.DrawPassage();
 
         // With the body in it, two traces differ at the request that has read the real clock, and not at some later hash of the store.
-        var text = Encoding.ASCII.GetString(Array.ConvertAll(body, one => one < ' ' ? (byte)'.' : one));
+        var text = Encoding.ASCII.GetString(Array.ConvertAll(body[..Math.Min(body.Length, MaxTracedBytes)], one => one < ' ' ? (byte)'.' : one));
         Log($"goes to {destination.Front?.ToString() ?? "no node"} {text}".TrimEnd());
         if (destination is { Front: null, IsProxy: false })
         {

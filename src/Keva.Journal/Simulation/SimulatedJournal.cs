@@ -236,7 +236,7 @@ public sealed class SimulatedJournal : IJournal
 
         if (!disk.IsFull)
         {
-            statistics = statistics with { IsStalled = false };
+            statistics = statistics with { IsStalled = false, StalledBy = null };
             events.Resumed();
         }
         else if (!awaitsSpace)
@@ -257,7 +257,7 @@ public sealed class SimulatedJournal : IJournal
     {
         if (!statistics.IsStalled)
         {
-            statistics = statistics with { IsStalled = true };
+            statistics = statistics with { IsStalled = true, StalledBy = StorageProblemKind.DiskFull };
             events.Stalled(new StorageProblem(StorageProblemKind.DiskFull, $"{File}: the disk is full"));
         }
     }
@@ -330,6 +330,11 @@ public sealed class SimulatedJournal : IJournal
             ledger.FinishReplay(disk.Acknowledged);
             disk.Sync();
             replayed = true;
+            if (disk is { IsFull: true, ReserveBytes: > 0 })
+            {
+                ReportFullDisk();
+                ResumeIfThereIsSpace();
+            }
         }
 
         events.Replayed(group, ledger.TakeReplayed(group));

@@ -8,8 +8,8 @@ namespace Keva.Simulator.Applications.Overloads;
 /// <summary>Syncs take longer than the callers wait. Few idempotency records are left, so each record that is never freed counts.</summary>
 internal sealed class SlowSyncRun(ApplicationWorld world, OverloadRun run)
 {
-    // For about 1,000 records. A client reports its answered writes only in dozens, so much less would not do for a calm run.
-    private const int RoomBytes = 140_000;
+    // For the records of about 15 s. The real limit lasts for minutes, and a client may take some seconds to free a record.
+    private const int RoomBytes = 150_000;
     private const int MaxBallastBytes = 1_000_000;
 
     private static readonly byte[] Ballast = "ballast"u8.ToArray();
@@ -23,8 +23,8 @@ internal sealed class SlowSyncRun(ApplicationWorld world, OverloadRun run)
     public void Run()
     {
         UseUpMostRecords();
-        var instances = run.StartInstances(4);
-        run.Traffic.Offer = new Offer(random.Between(40, 80))
+        var instances = run.StartInstances(2);
+        run.Traffic.Offer = new Offer(random.Between(25, 35))
         {
             Value = random.Chance(0.5) ? null : new byte[100],
             Burst = random.Pick([1, 1, 3]),
@@ -42,7 +42,7 @@ internal sealed class SlowSyncRun(ApplicationWorld world, OverloadRun run)
             machine.Journal.MaximumLatency = 1.2 * sync;
         }
 
-        world.Wait(random.Between(12.0, 18));
+        world.Wait(random.Between(30.0, 40));
         foreach (var machine in world.Cluster.Machines)
         {
             machine.RepairDisk();

@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Gateway;
 
@@ -10,20 +11,14 @@ public sealed class SharedClusterModelTests
     private readonly ClusterView view = Views.Leading("host1");
     private readonly SharedClusterModel models;
 
-    public SharedClusterModelTests() => models = new SharedClusterModel(
-        next =>
-        {
-            described.Add(next);
-            return null!;
-        },
-        time);
+    public SharedClusterModelTests() => models = new SharedClusterModel(Describe, time);
 
     [Fact]
     public void Two_hundred_polls_in_a_second_cause_five_evaluations()
     {
         for (var poll = 0; poll < 200; poll++)
         {
-            models.For(view);
+            models.For(view, reservedBytes: null);
             time.Advance(TimeSpan.FromMilliseconds(5));
         }
 
@@ -35,9 +30,23 @@ public sealed class SharedClusterModelTests
     {
         var stopping = view with { IsStopping = true };
 
-        models.For(view);
-        models.For(stopping);
+        models.For(view, reservedBytes: null);
+        models.For(stopping, reservedBytes: null);
 
         Assert.Equal([view, stopping], described);
+    }
+
+    [Fact]
+    public void A_change_of_the_reserved_bytes_shows_at_once()
+    {
+        models.For(view, reservedBytes: null);
+
+        Assert.Equal(7, models.For(view, reservedBytes: 7).Model.ReservedBytes);
+    }
+
+    private ClusterModel Describe(ClusterView next)
+    {
+        described.Add(next);
+        return new ClusterModel(next.ClusterName, null, 0, 0, null, null, null, null, null, null, null, Members: [], Health: null);
     }
 }

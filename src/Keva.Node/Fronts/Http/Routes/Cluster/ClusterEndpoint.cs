@@ -8,6 +8,7 @@ using Keva.Node.Platform.Security;
 using Keva.Node.Recovery.Repairs;
 using Keva.Node.Security.Tls;
 using Keva.Node.Service.Operations;
+using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Fronts.Http.Routes.Cluster;
 
@@ -25,12 +26,10 @@ internal sealed class ClusterEndpoint(IKeyStore service, KevaHttpOptions options
 
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
         var reserved = exchange.Services.ReservedBytes();
-        var model = models.For(service.View) with
-        {
-            FullQuotas = FindFullQuotas(exchange),
-            ReservedBytes = reserved > 0 ? reserved : null,
-        };
-        return exchange.SendJsonAsync(model, ApiJson.Default.ClusterModel);
+        var (model, json) = models.For(service.View, reserved > 0 ? reserved : null);
+        return FindFullQuotas(exchange) is { } full
+            ? exchange.SendJsonAsync(model with { FullQuotas = full }, ApiJson.Default.ClusterModel)
+            : exchange.SendAsync(StatusCodes.Status200OK, KevaHeaders.Json, json);
     }
 
     /// <summary><c>GET /v1/cluster/ids</c>. The former ids are in the store, on which the cluster's state must not depend.</summary>

@@ -1,4 +1,7 @@
+using System.Buffers;
+using System.Text.Json;
 using Keva.Api;
+using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Gateway;
 
 namespace Keva.Node.Fronts.Http.Routes.Cluster;
@@ -15,19 +18,32 @@ internal sealed class SharedClusterModel(Func<ClusterView, ClusterModel> describ
     private readonly Lock gate = new();
     private Description? latest;
 
-    public ClusterModel For(ClusterView view)
+    /// <param name="reservedBytes">See <see cref="ClusterModel.ReservedBytes"/>.</param>
+    public (ClusterModel Model, ReadOnlyMemory<byte> Json) For(ClusterView view, long? reservedBytes)
     {
         lock (gate)
         {
-            if (latest is null || !ReferenceEquals(latest.View, view) || clock.GetElapsedTime(latest.Began) >= MaxAge)
+            if (latest is null || !IsCurrent(latest, view, reservedBytes))
             {
                 var began = clock.GetTimestamp();
-                latest = new Description(view, describe(view), began);
+                var model = describe(view) with { ReservedBytes = reservedBytes };
+                latest = new Description(view, model, Serialize(model), began);
             }
 
-            return latest.Model;
+            return (latest.Model, latest.Json);
         }
     }
 
-    private sealed record Description(ClusterView View, ClusterModel Model, long Began);
+    private static ReadOnlyMemory<byte> Serialize(ClusterModel model)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        using var json = new Utf8JsonWriter(buffer, new JsonWriterOptions { Encoder = BodySegment.Escaping });
+        JsonSerializer.Serialize(json, model, ApiJson.Default.ClusterModel);
+        return buffer.WrittenMemory;
+    }
+
+    private bool IsCurrent(Description known, ClusterView view, long? reservedBytes) =>
+        ReferenceEquals(known.View, view) && known.Model.ReservedBytes == reservedBytes && clock.GetElapsedTime(known.Began) < MaxAge;
+
+    private sealed record Description(ClusterView View, ClusterModel Model, ReadOnlyMemory<byte> Json, long Began);
 }

@@ -1,7 +1,10 @@
 // Preloaded into a program, this library delays each sync. The length of the file SLOW_DISK is the delay in milliseconds.
+// The length of the file SLOW_JOURNAL is the throughput of the journal's write-ahead log in KB a second.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -9,16 +12,46 @@
 #include <time.h>
 #include <unistd.h>
 
-static int sync_late(long call, int descriptor)
+// The journal writes and syncs on one thread.
+static __thread long unsynced_bytes;
+
+static long length_of(const char *variable)
 {
     struct stat file;
-    if (stat(getenv("SLOW_DISK"), &file) == 0 && file.st_size > 0) {
-        struct timespec left = { file.st_size / 1000, file.st_size % 1000 * 1000000 };
+    const char *path = getenv(variable);
+    return path && stat(path, &file) == 0 ? file.st_size : 0;
+}
+
+static int is_journal(int descriptor)
+{
+    char link[32];
+    char path[PATH_MAX] = "";
+    snprintf(link, sizeof link, "/proc/self/fd/%d", descriptor);
+    return readlink(link, path, sizeof path - 1) > 0 && strstr(path, "/journal.db-wal");
+}
+
+static int sync_late(long call, int descriptor)
+{
+    long microseconds = length_of("SLOW_DISK") * 1000;
+    long throughput = length_of("SLOW_JOURNAL");
+    if (throughput > 0 && is_journal(descriptor)) {
+        microseconds += unsynced_bytes * 1000 / throughput;
+    }
+
+    unsynced_bytes = 0;
+    if (microseconds > 0) {
+        struct timespec left = { microseconds / 1000000, microseconds % 1000000 * 1000 };
         while (nanosleep(&left, &left) != 0 && errno == EINTR) {
         }
     }
 
     return syscall(call, descriptor);
+}
+
+ssize_t pwrite64(int descriptor, const void *bytes, size_t count, off64_t offset)
+{
+    unsynced_bytes += count;
+    return syscall(SYS_pwrite64, descriptor, bytes, count, offset);
 }
 
 int fsync(int descriptor)

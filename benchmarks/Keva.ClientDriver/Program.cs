@@ -9,12 +9,14 @@ if (args is not [var system, var addresses])
 
 // Each line of the input is a round in JSON, and each line of the output is its result. One client serves all rounds of calls.
 await using IStoreClient store = system == RedisCalls.SystemName ? await RedisCalls.ConnectAsync(addresses) : new KevaCalls(addresses);
+await using var applications = new Applications(addresses);
 while (Console.In.ReadLine() is { } line)
 {
-    var result = JsonSerializer.Deserialize<Round>(line) switch
+    object result = JsonSerializer.Deserialize<Round>(line) switch
     {
         CallRound calls => await calls.RunAsync(store),
         QueueRound jobs => await jobs.RunAsync(addresses),
+        PhasedRound phases => await applications.RunAsync(phases),
         _ => throw new JsonException("a round must be an object"),
     };
     Console.Out.WriteLine(JsonSerializer.Serialize(result));

@@ -5,6 +5,7 @@ namespace Keva.ClientDriver;
 /// <summary>One measurement that the benchmark asks this program for.</summary>
 [JsonDerivedType(typeof(CallRound), "calls")]
 [JsonDerivedType(typeof(QueueRound), "queue")]
+[JsonDerivedType(typeof(PhasedRound), "phases")]
 internal abstract record Round
 {
     /// <summary>The ids of the processes whose use of the machine is measured.</summary>

@@ -15,16 +15,23 @@ internal sealed class DrivenStores(BenchContext context) : IAsyncDisposable
 
     public IReadOnlyList<ServerCluster> Clusters => clusters;
 
+    /// <summary>Returns the driver's program with the client of a commit, or else with today's client.</summary>
+    public static async Task<string> DriverOfAsync(ServerCluster cluster, string? commit, CancellationToken cancellation)
+    {
+        var builds = new ReleasedBuilds(AppContext.BaseDirectory);
+        var directory = commit is null
+            ? AppContext.BaseDirectory
+            : CopyDriver(cluster, await builds.PackageOfAsync("Keva.Client", commit, cancellation));
+        return Path.Combine(directory, Driver);
+    }
+
     /// <summary>The nodes of an older commit get that commit's client.</summary>
     public async Task StartKevaAsync(KevaBuild build, int size)
     {
         var cluster = await StartAsync(new KevaCluster(build, context.Options.Directory, size));
-        var builds = new ReleasedBuilds(AppContext.BaseDirectory);
-        var directory = build.Commit is { } commit
-            ? CopyDriver(cluster, await builds.PackageOfAsync("Keva.Client", commit, context.Cancellation))
-            : AppContext.BaseDirectory;
+        var program = await DriverOfAsync(cluster, build.Commit, context.Cancellation);
         var leader = await cluster.LeaderAsync(context.Cancellation);
-        stores.Add(new DrivenStore(cluster, new GeneratorProcess(Path.Combine(directory, Driver), KevaBuild.Name, leader.Url)));
+        stores.Add(new DrivenStore(cluster, new GeneratorProcess(program, KevaBuild.Name, leader.Url)));
     }
 
     public async Task StartRedisAsync()

@@ -26,13 +26,15 @@ internal sealed class GeneratorProcess(string program, params string[] arguments
     public int CountSockets() => new DirectoryInfo(FormattableString.Invariant($"/proc/{process.Id}/fd")).EnumerateFiles()
         .Count(file => file.LinkTarget?.StartsWith("socket:", StringComparison.Ordinal) == true);
 
-    public async Task<LoadResult> RunAsync<TJob>(TJob job, CancellationToken cancellation)
+    public Task<LoadResult> RunAsync<TJob>(TJob job, CancellationToken cancellation) => RunAsync<TJob, LoadResult>(job, cancellation);
+
+    public async Task<TResult> RunAsync<TJob, TResult>(TJob job, CancellationToken cancellation)
     {
         await process.StandardInput.WriteLineAsync(JsonSerializer.Serialize(job).AsMemory(), cancellation);
         await process.StandardInput.FlushAsync(cancellation);
         var line = await process.StandardOutput.ReadLineAsync(cancellation)
             ?? throw new BenchmarkException($"{Path.GetFileName(program)} has ended; see its output above");
-        return JsonSerializer.Deserialize<LoadResult>(line)!;
+        return JsonSerializer.Deserialize<TResult>(line)!;
     }
 
     public async ValueTask DisposeAsync()

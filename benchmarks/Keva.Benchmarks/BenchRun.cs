@@ -1,5 +1,6 @@
 using Keva.Benchmarks.Figures;
 using Keva.Benchmarks.Locks;
+using Keva.Benchmarks.Outages;
 using Keva.Benchmarks.Reports;
 using Keva.Benchmarks.Scenarios;
 using Keva.Benchmarks.Servers;
@@ -20,7 +21,7 @@ internal static class BenchRun
         new OrderScenario(), new PartsScenario(), new BrokenLinkScenario(), new JoinScenario(), new OverloadScenario(),
         new QueueScenario(), new TransferScenario(), new PrefixDeleteScenario(), new OrderScenario(isLocal: true),
         new LockScenario(), CallScenario.Plain, CallScenario.Traced, CallScenario.OnThreeNodes,
-        new SteadyMemoryScenario(), new SoakScenario(),
+        new SteadyMemoryScenario(), new SoakScenario(), .. OutageTrial.All,
     ];
 
     public static IScenario[] ScenariosFor(BenchOptions options) =>
@@ -50,7 +51,8 @@ internal static class BenchRun
             Console.WriteLine(line);
         }
 
-        BudgetResult[] budgets = [.. EvaluateBudgets(options, figures), .. Budgets.EvaluateSoak(figures)];
+        BudgetResult[] budgets =
+            [.. EvaluateBudgets(options, figures), .. Budgets.EvaluateSoak(figures), .. Budgets.EvaluateOutages(figures)];
         if (budgets.Length > 0)
         {
             Console.WriteLine();

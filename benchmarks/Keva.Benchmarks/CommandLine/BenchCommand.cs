@@ -58,8 +58,11 @@ internal static class BenchCommand
         Description = "How long each measurement takes.",
         DefaultValueFactory = _ => 3,
     };
-    private static readonly Option<double?> Minutes =
-        new("--minutes") { Description = "How long the workloads 'soak' and 'steady-memory' take. The defaults are 120 and 5." };
+    private static readonly Option<double?> Minutes = new("--minutes")
+    {
+        Description = "How long 'soak' (120) and 'steady-memory' (5) take, and how long the trouble lasts in overload-* (1), "
+            + "slow-syncs-* (2), full-disks-* (1) and idle-clients-* (0.5).",
+    };
     private static readonly Option<DirectoryInfo?> Resume = new("--resume")
     {
         Description = "Continue the cluster that an earlier soak has left in this directory. A new or empty directory gets a new cluster.",

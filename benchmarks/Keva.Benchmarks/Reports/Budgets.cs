@@ -1,5 +1,6 @@
 using System.Globalization;
 using Keva.Benchmarks.Figures;
+using Keva.Benchmarks.Outages;
 using Keva.Benchmarks.Scenarios;
 using Keva.Benchmarks.Servers;
 using Keva.Benchmarks.Soak;
@@ -115,6 +116,15 @@ internal static class Budgets
     /// <summary>Returns nothing if the run had no soak.</summary>
     public static IEnumerable<BudgetResult> EvaluateSoak(FigureSet figures) =>
         OfSoak.Select(budget => budget.Evaluate(figures)).Where(result => result.Verdict != Verdict.NotMeasured);
+
+    /// <summary>Returns the aims of the outage trials that have run.</summary>
+    public static IEnumerable<BudgetResult> EvaluateOutages(FigureSet figures) =>
+        from trial in OutageTrial.All
+        from workload in trial.Workloads
+        from aim in trial.Aims
+        let result = Limit($"{workload.Name}: {aim.Metric.Heading}", workload.Name, aim.Metric, aim.Bound).Evaluate(figures)
+        where result.Verdict != Verdict.NotMeasured
+        select result;
 
     public static IEnumerable<string> Lines(IEnumerable<BudgetResult> results)
     {

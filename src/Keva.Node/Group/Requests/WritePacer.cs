@@ -34,7 +34,11 @@ internal sealed class WritePacer(TimeSpan maxWait)
     private const int LatenciesPerInterval = 3;
 
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(150);
-    private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(1);
+
+    // A lone write also waits behind the writes of other nodes, so a flood drives the interval to this limit.
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromMilliseconds(500);
+
+    private static readonly TimeSpan NewestFirstTime = TimeSpan.FromSeconds(1);
 
     // Sizes with the same number of binary digits share a queue.
     private readonly SortedDictionary<int, SizeQueue> queues = [];
@@ -141,7 +145,7 @@ internal sealed class WritePacer(TimeSpan maxWait)
     {
         // After an idle time, the window needs an interval to grow.
         var isOld = now - queue.Writes.First!.Value.Arrived >= 2 * Interval;
-        return now - abandonedAt < MaxInterval || (isOld && waitingBytes > Window * (maxWait / Interval));
+        return now - abandonedAt < NewestFirstTime || (isOld && waitingBytes > Window * (maxWait / Interval));
     }
 
     private void Admit(PacedWrite write, TimeSpan now)

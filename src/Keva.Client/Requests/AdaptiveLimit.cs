@@ -19,6 +19,8 @@ internal sealed class AdaptiveLimit
 
     public bool Allows(int inFlight) => inFlight + 1 <= limit;
 
+    public bool WasLoweredLately(TimeSpan now) => now - decreasedAt < CautiousTime;
+
     /// <param name="inFlight">The requests in flight, including the one that has ended.</param>
     public void OnEnded(RequestEnd end, int inFlight, TimeSpan now)
     {
@@ -30,7 +32,7 @@ internal sealed class AdaptiveLimit
         }
         else if (end == RequestEnd.Served)
         {
-            limit += sinceDecrease < CautiousTime ? 1 / limit : 1;
+            limit += WasLoweredLately(now) ? 1 / limit : 1;
         }
     }
 }

@@ -1,8 +1,8 @@
 namespace Keva.Client.Requests;
 
 /// <summary>
-/// Tells an overload from a burst or an outage, by how a queue of requests has moved lately. Only in an overload are requests served, while
-/// more and more of them wait. Only one thread at a time may use this class.
+/// Tells an overload from a burst or an outage, by how a queue of requests has moved lately. Only in an overload does the queue move, while
+/// more and more requests wait. Only one thread at a time may use this class.
 /// </summary>
 internal sealed class Backlog(TimeSpan began)
 {
@@ -20,8 +20,11 @@ internal sealed class Backlog(TimeSpan began)
     private Counts beforeLast;
     private TimeSpan? overloadedAt;
 
-    /// <summary>Whether the cluster has served requests lately. If not, the queue waits for the end of an outage.</summary>
-    public bool IsMoving => present.Served + last.Served > 0;
+    /// <summary>
+    /// Whether the cluster has lately served requests, or refused them for lack of capacity. If not, the queue waits for the end of an
+    /// outage.
+    /// </summary>
+    public bool IsMoving => present.IsMoving || last.IsMoving;
 
     public void OnQueued() => present.Queued++;
 
@@ -29,6 +32,7 @@ internal sealed class Backlog(TimeSpan began)
     {
         present.Ended++;
         present.Served += end == RequestEnd.Served ? 1 : 0;
+        present.Refused += end == RequestEnd.Refused ? 1 : 0;
         present.Abandoned += end == RequestEnd.Abandoned ? 1 : 0;
     }
 
@@ -71,9 +75,11 @@ internal sealed class Backlog(TimeSpan began)
 
     private bool IsTooLong(int waiting, TimeSpan timeout) => waiting > last.Served * (MaxWaitShare * timeout / Interval);
 
-    private record struct Counts(int Queued, int Ended, int Served, int Abandoned)
+    private record struct Counts(int Queued, int Ended, int Served, int Refused, int Abandoned)
     {
-        public readonly bool HasGrown => Served > 0 && Queued > MinGrowth * Ended;
+        public readonly bool IsMoving => Served + Refused > 0;
+
+        public readonly bool HasGrown => IsMoving && Queued > MinGrowth * Ended;
     }
 }
 

@@ -63,6 +63,9 @@ internal sealed class Call
 
     public bool WasBusy => LastFailure?.Error.Code == "busy";
 
+    /// <inheritdoc cref="Admission.IsThrottled"/>
+    public bool IsThrottled { get; set; }
+
     public TimeSpan TotalTime => timeout + Request.Wait;
 
     /// <summary>The first attempt gets only a part of the timeout, so that there is time left to ask another node.</summary>
@@ -114,6 +117,13 @@ internal sealed class Call
     public TimeSpan TimeLimit(TimeSpan left)
     {
         var limit = Min(Doubled(FirstTimeLimit, timeouts), MaxTimeLimit);
+
+        // In an overload, an admitted write is slow at every node. Giving it up early would only waste its place in the log.
+        if (IsThrottled && limit < MaxFirstTimeLimit)
+        {
+            limit = MaxFirstTimeLimit;
+        }
+
         return Min(left, Request.Wait + limit);
     }
 

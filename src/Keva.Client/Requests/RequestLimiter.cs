@@ -6,7 +6,11 @@ internal readonly record struct Flow(string Operation, string? Group, string? Fo
 /// <summary>How the wait for a place has ended.</summary>
 /// <param name="HasPlace">If true, the caller must call <see cref="RequestLimiter.Leave"/>.</param>
 /// <param name="WasCrowded">Whether the request has waited while the cluster served other requests of its flow.</param>
-internal readonly record struct Admission(bool HasPlace, bool WasCrowded);
+internal readonly record struct Admission(bool HasPlace, bool WasCrowded)
+{
+    /// <summary>Whether the cluster has lately refused requests of the flow for lack of capacity.</summary>
+    public bool IsThrottled { get; init; }
+}
 
 /// <summary>
 /// Limits the requests in flight, and so the connections. Waiting flows take turns. Above the limit lies a reserve of half the limit, for
@@ -47,13 +51,14 @@ internal sealed class RequestLimiter(int limit, bool sheds, TimeProvider clock)
                 flows.Add(flow, state);
             }
 
+            var now = Now;
             if (HasPlaceFor(state))
             {
                 Count(state, 1);
-                return ValueTask.FromResult(new Admission(HasPlace: true, WasCrowded: false));
+                return ValueTask.FromResult(
+                    new Admission(HasPlace: true, WasCrowded: false) { IsThrottled = state.Limit.WasLoweredLately(now) });
             }
 
-            var now = Now;
             state.Backlog ??= new Backlog(now);
             state.Backlog.Advance(now);
             state.Backlog.OnQueued();
@@ -157,7 +162,8 @@ internal sealed class RequestLimiter(int limit, bool sheds, TimeProvider clock)
         }
 
         Count(state, hasPlace ? 1 : 0);
-        waiter.Value.Result.SetResult(new Admission(hasPlace, WasCrowded: state.Backlog!.IsMoving));
+        waiter.Value.Result.SetResult(
+            new Admission(hasPlace, WasCrowded: state.Backlog!.IsMoving) { IsThrottled = state.Limit.WasLoweredLately(Now) });
     }
 
     private void Count(FlowState state, int places)

@@ -342,10 +342,11 @@ internal sealed record Requester
         if (limiter is not null)
         {
             var entering = limiter.EnterAsync(flow, FairTimeLeft(call), call.TotalTime, cancellation);
-            var hasEnteredAtOnce = entering.IsCompletedSuccessfully && entering.Result is { HasPlace: true, WasCrowded: false };
-            if (!hasEnteredAtOnce)
+            var hasWaited = !entering.IsCompletedSuccessfully;
+            var admission = await entering.ConfigureAwait(false);
+            call.IsThrottled = admission.IsThrottled;
+            if (hasWaited || admission is not { HasPlace: true, WasCrowded: false })
             {
-                var admission = await entering.ConfigureAwait(false);
                 call.OnWaited(Nodes.LatestRefusal, admission.WasCrowded);
                 if (!admission.HasPlace)
                 {

@@ -60,6 +60,18 @@ public sealed class BacklogTests
     }
 
     [Fact]
+    public void A_queue_whose_requests_are_all_refused_for_lack_of_capacity_is_an_overload()
+    {
+        for (var second = 0; second < 3; second++)
+        {
+            backlog.OnEnded(RequestEnd.Refused);
+            Run(seconds: 1, queued: Capacity, served: 0);
+        }
+
+        Assert.True(IsOverloaded && ServesNewestFirst && backlog.IsMoving);
+    }
+
+    [Fact]
     public void If_many_callers_cancel_the_newest_call_is_next()
     {
         Run(seconds: 1, queued: 2 * Capacity, Capacity);

@@ -29,6 +29,27 @@ public sealed class OverloadedClientTests
     }
 
     [Fact]
+    public async Task After_a_refusal_in_an_overload_an_attempt_gets_more_than_a_third_of_a_short_timeout()
+    {
+        var clock = new ManualTime();
+        var limiter = new RequestLimiter(limit: 8, sheds: true, clock);
+        var flow = new Flow("set", Group: null, Folder: null);
+        var timeout = TimeSpan.FromSeconds(2);
+        var call = new Call(new NodeRequest("set", HttpMethod.Put, "/"), timeout, new IdempotencyKeySource(ClientRuntime.System));
+        await limiter.EnterAsync(flow, timeout, timeout, CancellationToken.None);
+        await limiter.EnterAsync(flow, timeout, timeout, CancellationToken.None);
+        Assert.False((await limiter.EnterAsync(flow, timeout, timeout, CancellationToken.None)).IsThrottled);
+
+        limiter.Leave(flow, RequestEnd.Refused, TimeSpan.Zero);
+        var waiting = limiter.EnterAsync(flow, timeout, timeout, CancellationToken.None);
+        limiter.Leave(flow, RequestEnd.Other, TimeSpan.Zero);
+        limiter.Leave(flow, RequestEnd.Other, TimeSpan.Zero);
+        call.IsThrottled = (await waiting.AsTask().WaitAsync(Deadline)).IsThrottled;
+
+        Assert.Equal(timeout, call.TimeLimit(left: timeout));
+    }
+
+    [Fact]
     public async Task The_record_of_a_cancelled_write_is_reported_once_the_write_has_ended()
     {
         var clock = new ManualTime();

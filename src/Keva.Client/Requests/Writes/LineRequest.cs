@@ -43,7 +43,12 @@ internal sealed class LineRequest(Requester requester, KeyGroup? group, RefusalP
         if (limiter is not null)
         {
             var admission = await limiter.EnterAsync(flow, wait, requester.Timeout, CancellationToken.None).ConfigureAwait(false);
-            lines.ForEach(line => line.Call.OnWaited(requester.Nodes.LatestRefusal, admission.WasCrowded));
+            foreach (var line in lines)
+            {
+                line.Call.OnWaited(requester.Nodes.LatestRefusal, admission.WasCrowded);
+                line.Call.IsThrottled = admission.IsThrottled;
+            }
+
             if (!admission.HasPlace)
             {
                 EndRest(static line => line.Fail(line.Call.ToException()));

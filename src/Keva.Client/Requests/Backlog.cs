@@ -28,6 +28,8 @@ internal sealed class Backlog(TimeSpan began)
 
     public void OnQueued() => present.Queued++;
 
+    public void OnEmptied() => overloadedAt = null;
+
     public void OnEnded(RequestEnd end)
     {
         present.Ended++;
@@ -67,10 +69,12 @@ internal sealed class Backlog(TimeSpan began)
     /// <summary>
     /// If not all requests can be served, the newest ones have the most time left. Otherwise the oldest one is next, so that none starves.
     /// </summary>
-    public bool ServesNewestFirst(int waiting, TimeSpan timeout, TimeSpan now)
+    public bool ServesNewestFirst(TimeSpan timeout, TimeSpan now)
     {
         var callersGiveUp = 2 * (present.Abandoned + last.Abandoned) > present.Served + last.Served;
-        return callersGiveUp || (now - overloadedAt < timeout && IsTooLong(waiting, timeout));
+
+        // After an overload, new requests must not wait behind its leftovers. These have all ended one timeout later.
+        return callersGiveUp || now - overloadedAt < timeout;
     }
 
     private bool IsTooLong(int waiting, TimeSpan timeout) => waiting > last.Served * (MaxWaitShare * timeout / Interval);

@@ -137,7 +137,7 @@ internal sealed class RequestLimiter(int limit, bool sheds, TimeProvider clock)
         var backlog = state.Backlog!;
         backlog.Advance(now);
         var oldest = state.Waiters.First!;
-        var isNewestNext = sheds && backlog.ServesNewestFirst(state.Waiters.Count, oldest.Value.Timeout, now);
+        var isNewestNext = sheds && backlog.ServesNewestFirst(oldest.Value.Timeout, now);
         var next = isNewestNext ? state.Waiters.Last! : oldest;
 
         // A request with most of its time left always goes. Its answer may show that the cluster is fast again.
@@ -159,6 +159,7 @@ internal sealed class RequestLimiter(int limit, bool sheds, TimeProvider clock)
         {
             turns.Remove(state.Turn!);
             state.Turn = null;
+            state.Backlog!.OnEmptied();
         }
 
         Count(state, hasPlace ? 1 : 0);

@@ -15,7 +15,7 @@ public sealed class BacklogTests
 
     private bool IsOverloaded => backlog.IsOverloaded(waiting, Timeout, now);
 
-    private bool ServesNewestFirst => backlog.ServesNewestFirst(waiting, Timeout, now);
+    private bool ServesNewestFirst => backlog.ServesNewestFirst(Timeout, now);
 
     [Fact]
     public void A_queue_that_keeps_growing_is_an_overload_until_the_load_falls()
@@ -26,7 +26,10 @@ public sealed class BacklogTests
         Run(seconds: 1, queued: Capacity / 2, Capacity);
         Assert.True(!IsOverloaded && ServesNewestFirst);
 
-        Run(seconds: 6, queued: Capacity / 2, Capacity);
+        Run(seconds: 12, queued: Capacity / 2, Capacity);
+        Assert.True(ServesNewestFirst);
+
+        Run(seconds: 2, queued: Capacity / 2, Capacity);
         Assert.False(ServesNewestFirst);
     }
 

@@ -8,12 +8,14 @@ namespace Keva.Client;
 
 /// <summary>
 /// Reads and writes values as JSON. The methods with a <see cref="JsonTypeInfo{T}"/> work with source-generated serializers and native AOT.
-/// The others use reflection and <see cref="JsonSerializerOptions.Web"/>.
+/// The others use reflection and <see cref="JsonSerializerOptions.Web"/>, and also store public fields.
 /// </summary>
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in a required parameter, so no call is ambiguous.")]
 public static class KevaJsonExtensions
 {
     internal const string NeedsReflection = "This method uses reflection. Pass a JsonTypeInfo<T> from a JsonSerializerContext.";
+
+    private static JsonSerializerOptions? reflectionOptions;
 
     /// <summary>Reads a key, and deserializes its value. Returns null if the key does not exist.</summary>
     /// <exception cref="JsonException">The value is not JSON, or does not fit the type.</exception>
@@ -198,7 +200,12 @@ public static class KevaJsonExtensions
 
     [RequiresUnreferencedCode(NeedsReflection)]
     [RequiresDynamicCode(NeedsReflection)]
-    internal static JsonTypeInfo<T> TypeInfoOf<T>() => (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T));
+    internal static JsonTypeInfo<T> TypeInfoOf<T>()
+    {
+        // Without its fields, a tuple would be stored as an empty object.
+        reflectionOptions ??= new JsonSerializerOptions(JsonSerializerOptions.Web) { IncludeFields = true };
+        return (JsonTypeInfo<T>)reflectionOptions.GetTypeInfo(typeof(T));
+    }
 
     private static async Task<KevaEntry<T>> UpdateAsync<T>(
         IKevaClient client, string key, Func<T?, T?> update, JsonTypeInfo<T> typeInfo, TimeSpan? ttl, CancellationToken cancellation)

@@ -37,6 +37,14 @@ public sealed partial class TypedValueTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_tuple_keeps_its_values()
+    {
+        await keva.SetJsonAsync("pair", (Item: "tea", Count: 2));
+
+        Assert.Equal(("tea", 2), (await keva.GetJsonAsync<(string, int)>("pair"))!.Value);
+    }
+
+    [Fact]
     public async Task GetJsonAsync_skips_a_byte_order_mark_and_names_the_key_of_an_invalid_value()
     {
         await keva.SetAsync("file", "\uFEFF{ \"Item\": \"tea\",\r\n \"Count\": 1 }\r\n");

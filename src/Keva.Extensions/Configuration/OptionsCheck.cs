@@ -27,35 +27,40 @@ internal sealed class OptionsCheck(IServiceCollection registrations)
         }
 
         var token = configuration.GetReloadToken();
-        string[] problems =
-        [
-            .. registrations
-                .Select(static service => service.ServiceType)
-                .Where(static type => type.IsConstructedGenericType)
-                .Where(static type => type.GetGenericTypeDefinition() == typeof(IOptionsChangeTokenSource<>))
-                .Distinct()
-                .Where(sourceType => !CanBind(sourceType, scope))
-                .Select(static sourceType => $"The settings do not fit the options {sourceType.GenericTypeArguments[0].Name}."),
-        ];
-        accepted = problems.Length == 0 ? token : null;
-        return problems;
+        var fits = registrations
+            .Select(static service => service.ServiceType)
+            .Where(static type => type.IsConstructedGenericType)
+            .Where(static type => type.GetGenericTypeDefinition() == typeof(IOptionsChangeTokenSource<>))
+            .Distinct()
+            .ToLookup(sourceType => FitOf(sourceType, scope), static sourceType => sourceType.GenericTypeArguments[0].Name);
+        accepted = fits.All(static some => some.Key == Fit.Binds) ? token : null;
+        return [.. fits[Fit.Fails].Select(static name => $"The settings do not fit the options {name}.")];
     }
 
     /// <param name="sourceType">An <see cref="IOptionsChangeTokenSource{TOptions}"/>. Each instance names one set of options.</param>
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = RegisteredClass)]
-    private static bool CanBind(Type sourceType, IServiceProvider scope)
+    private static Fit FitOf(Type sourceType, IServiceProvider scope)
     {
         var options = sourceType.GenericTypeArguments;
         try
         {
             // A snapshot leaves the application's own options alone. But only the monitor has options with an asynchronous validator.
-            return scope.GetServices(sourceType).OfType<IOptionsChangeTokenSource<object>>().All(source =>
-                Succeeds(() => (Find(typeof(IOptionsSnapshot<>), options, scope) as IOptionsSnapshot<object>)?.Get(source.Name))
-                || Succeeds(() => (Find(typeof(IOptionsMonitor<>), options, scope) as IOptionsMonitor<object>)?.Get(source.Name)));
+            var unbound = scope.GetServices(sourceType).OfType<IOptionsChangeTokenSource<object>>()
+                .Select(static source => source.Name)
+                .Where(name => !Succeeds(() => (Find(typeof(IOptionsSnapshot<>), options, scope) as IOptionsSnapshot<object>)?.Get(name)))
+                .ToList();
+            if (unbound.Count == 0)
+            {
+                return Fit.Binds;
+            }
+
+            var isInMonitor = unbound.TrueForAll(
+                name => Succeeds(() => (Find(typeof(IOptionsMonitor<>), options, scope) as IOptionsMonitor<object>)?.Get(name)));
+            return isInMonitor ? Fit.OnlyInMonitor : Fit.Fails;
         }
         catch (Exception exception) when (IsMissingCode(exception))
         {
-            return true;
+            return Fit.Binds;
         }
     }
 
@@ -78,4 +83,14 @@ internal sealed class OptionsCheck(IServiceCollection registrations)
 
     /// <summary>A trimmed or native program may lack the code for options that it never reads.</summary>
     private static bool IsMissingCode(Exception exception) => exception is MissingMethodException or NotSupportedException;
+
+    private enum Fit
+    {
+        Binds,
+
+        /// <summary>During a reload, the monitor may still have the earlier value. So the next check must look again.</summary>
+        OnlyInMonitor,
+
+        Fails,
+    }
 }

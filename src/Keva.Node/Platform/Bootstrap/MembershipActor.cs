@@ -61,6 +61,8 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     // If a child actor fails, the whole node fails.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate, loggingEnabled: false);
 
+    protected override void PostStop() => setup.Founding.IsListening = false;
+
     protected override void PreStart()
     {
         bootstrap.Begin();

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Keva.Node.Gateway;
+using Keva.Store;
 using Keva.Store.Commands;
 
 namespace Keva.Node.Service.Keys;
@@ -64,6 +65,9 @@ internal static class KeptLifetimes
 
     private static bool IsOn(TransactionStep step, ReadOnlyMemory<byte> key) => step.Key.Span.SequenceEqual(key.Span);
 
+    private static bool IsOn(Condition condition, ReadOnlyMemory<byte> key) =>
+        ConditionEvaluator.NeedsOnlyItsRecord(condition) && condition.Key.Span.SequenceEqual(key.Span);
+
     /// <summary>Returns the keys that need a condition; null if no further condition can ensure that they exist.</summary>
     private static List<ReadOnlyMemory<byte>>? FindUnguardedKeys(Transaction transaction)
     {
@@ -112,11 +116,10 @@ internal static class KeptLifetimes
     };
 
     private static bool HoldsOnlyIfExists(Condition condition, ReadOnlyMemory<byte> key) =>
-        condition is { Kind: ConditionKind.Exists or ConditionKind.ValueIs } or { Kind: ConditionKind.RevisionIs, Revision: > 0 }
-        && condition.Key.Span.SequenceEqual(key.Span);
+        IsOn(condition, key) && !ConditionEvaluator.Holds(condition, record: default);
 
     private static bool FailsOnlyIfExists(ImmutableArray<Condition> conditions, ReadOnlyMemory<byte> key) =>
-        conditions is [{ Kind: ConditionKind.RevisionIs, Revision: 0 } only] && only.Key.Span.SequenceEqual(key.Span);
+        conditions is [var only] && IsOn(only, key) && ConditionEvaluator.Holds(only, record: default);
 
     private static ImmutableArray<TransactionStep> WithReadsOf(List<ReadOnlyMemory<byte>> keys, ImmutableArray<TransactionStep> reads) =>
         [.. reads, .. keys.Where(key => !reads.Any(read => IsOn(read, key))).Select(TransactionStep.Get)];

@@ -167,7 +167,7 @@ export class Versions {
         : button('Revert to this', 'revert', () => this.#askToRevert(version)));
     } else if (isOfKey && version.change !== 'set' && version.revision === this.#previous) {
       buttons.push(button('Revert to this', 'revert', () => this.#askToRevert(version)));
-    } else if (!isOfKey && version.change !== 'set') {
+    } else if (!isOfKey && version.change === 'deleted') {
       buttons.push(button('Bring back', 'revert', () => this.#revert(version, 'previous', 0)));
     }
 
@@ -272,7 +272,7 @@ export class Versions {
 }
 
 /**
- * The node's own revert would make the key permanent, so the page writes the version's value itself.
+ * Writes the version's value as an edit does, so that the user is asked before a key loses its session.
  * @type {(origin: string, version: Version, expected: number, mayDetach: boolean) => Promise<string>}
  */
 async function writeAgain(origin, version, expected, mayDetach) {

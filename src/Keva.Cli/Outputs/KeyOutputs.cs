@@ -50,7 +50,7 @@ internal sealed record RevertOutput(string Key, long Revision, long To, bool Del
 internal sealed record VersionRulesOutput(IReadOnlyList<KevaVersionRule> Rules);
 
 /// <summary><c>keva import</c>.</summary>
-internal sealed record ImportOutput(long Found, long Imported, long Existing, long Refused, bool DryRun);
+internal sealed record ImportOutput(long Found, long Imported, long Existing, long Refused, long Expired, bool DryRun);
 
 /// <summary><c>keva backup</c>, and the check of a backup.</summary>
 internal sealed record BackupOutput(

@@ -54,7 +54,7 @@ internal sealed class ImportReport(bool isDryRun)
         }
 
         output.Print(
-            new ImportOutput(found, run.Written, run.Existing, refused, isDryRun),
+            new ImportOutput(found, run.Written, run.Existing, refused, expired, isDryRun),
             CliJson.Default.ImportOutput,
             isDryRun ? $"{CountText.Of(found - refused - expired, "key")} can be imported; nothing was changed" : Describe(run));
     }

@@ -17,7 +17,7 @@ public sealed class KevaQueue<T>
     private readonly JsonTypeInfo<T> typeInfo;
     private readonly QueueOperations operations;
 
-    /// <summary>Uses reflection and <see cref="JsonSerializerOptions.Web"/>.</summary>
+    /// <summary>Uses reflection and <see cref="JsonSerializerOptions.Web"/>, and includes public fields.</summary>
     /// <param name="name">The queue's name: up to 100 ASCII letters, digits, dots, dashes and underscores.</param>
     [RequiresUnreferencedCode(KevaJsonExtensions.NeedsReflection)]
     [RequiresDynamicCode(KevaJsonExtensions.NeedsReflection)]

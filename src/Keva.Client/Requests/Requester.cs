@@ -18,7 +18,7 @@ internal sealed record Requester
 
     private readonly NodeConnections connections;
     private readonly IdempotencyKeySource idempotencyKeys;
-    private readonly CancelledWrites cancelledWrites = new();
+    private readonly AbandonedWrites abandonedWrites = new();
 
     public Requester(KnownNodes nodes, NodeConnections connections, TimeSpan timeout, LeaderDiscovery? leaders = null)
     {
@@ -375,7 +375,7 @@ internal sealed record Requester
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
             end = RequestEnd.Abandoned;
-            cancelledWrites.Add(call, this);
+            abandonedWrites.Add(call, this);
             throw;
         }
         finally

@@ -67,7 +67,7 @@ public sealed class OverloadedClientTests
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => set);
         Assert.Equal(0, requests.Reader.Count);
-        clock.Advance(CancelledWrites.Interval);
+        clock.Advance(AbandonedWrites.Interval);
 
         var report = await requests.Reader.ReadAsync().AsTask().WaitAsync(Deadline);
         Assert.Equal(Header(write, "Idempotency-Key"), Header(report, "Idempotency-Answered"));

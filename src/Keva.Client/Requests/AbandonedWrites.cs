@@ -6,7 +6,7 @@ namespace Keva.Client.Requests;
 /// Lets the cluster drop the idempotency records of writes that were cancelled during their only attempt. The client never repeats such a
 /// write. The report waits until the write has ended, and goes in a request of its own, which no caller can cancel.
 /// </summary>
-internal sealed class CancelledWrites
+internal sealed class AbandonedWrites
 {
     /// <summary>By default, a node answers every write within this time. A key waits for one to two such intervals.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);

@@ -30,13 +30,17 @@ internal sealed class WritePacer(TimeSpan maxWait)
     /// <summary>This many bytes may always be in flight.</summary>
     public const long MinWindow = 256 * 1024;
 
+    // If even a quiet group is slow to answer, more bytes must be in flight to keep it busy. These limits apply to that extra window.
+    private const long MinBytesPerSecond = 2 << 20;
+    private const long MaxMinWindow = 2 << 20;
+
+    // With fewer bytes in flight, a write's latency says how fast the group answers at best.
+    private const long MaxQuietBytes = 64 * 1024;
+
     // A slow disk or a long link is busy only if the interval has several times the latency of a lone write.
     private const int LatenciesPerInterval = 3;
 
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(150);
-
-    // A lone write also waits behind the writes of other nodes, so a flood drives the interval to this limit.
-    private static readonly TimeSpan MaxInterval = TimeSpan.FromMilliseconds(500);
 
     private static readonly TimeSpan NewestFirstTime = TimeSpan.FromSeconds(1);
 
@@ -49,6 +53,8 @@ internal sealed class WritePacer(TimeSpan maxWait)
     private long finished;
     private TimeSpan intervalBegan;
     private TimeSpan loneLatency;
+    private TimeSpan quietLatency;
+    private bool hasQueuedInLog;
     private TimeSpan? abandonedAt;
 
     /// <summary>The number of waiting writes.</summary>
@@ -57,9 +63,26 @@ internal sealed class WritePacer(TimeSpan maxWait)
     /// <summary>Whether <see cref="Take"/> has a write to return.</summary>
     public bool HasDue => Count > 0 && inFlight < Window;
 
-    private long Window => Math.Max(MinWindow, Math.Max(finishedBefore, finished));
+    /// <summary>About how long a flooded log takes for a write. A write should be allowed to wait that long.</summary>
+    public TimeSpan Interval
+    {
+        get
+        {
+            // A lone write also waits behind the writes of other nodes, so a flood drives its share to the limit.
+            var forLone = Math.Min(LatenciesPerInterval * loneLatency.Ticks, maxWait.Ticks / 4);
+            var forQuiet = Math.Min(2 * quietLatency.Ticks, maxWait.Ticks);
+            return new TimeSpan(Math.Max(MinInterval.Ticks, Math.Max(forLone, forQuiet)));
+        }
+    }
 
-    private TimeSpan Interval => new(Math.Clamp(LatenciesPerInterval * loneLatency.Ticks, MinInterval.Ticks, MaxInterval.Ticks));
+    private long Window
+    {
+        get
+        {
+            var least = Math.Clamp((long)(MinBytesPerSecond * quietLatency.TotalSeconds), MinWindow, MaxMinWindow);
+            return Math.Max(least, Math.Max(finishedBefore, finished));
+        }
+    }
 
     /// <summary>Returns whether the write may be proposed at once. Otherwise it waits.</summary>
     public bool Add(PacedWrite write, TimeSpan now)
@@ -108,6 +131,14 @@ internal sealed class WritePacer(TimeSpan maxWait)
         {
             loneLatency = latency;
         }
+
+        var wasQuiet = write.WasAlone && inFlight <= MaxQuietBytes && Count == 0;
+        if (wasQuiet || latency < quietLatency)
+        {
+            quietLatency = latency;
+        }
+
+        hasQueuedInLog |= latency > LatenciesPerInterval * quietLatency;
     }
 
     /// <summary>A write has ended, while it waited or in flight.</summary>
@@ -131,6 +162,10 @@ internal sealed class WritePacer(TimeSpan maxWait)
             // The window at most halves in each interval, so that one slow sync hardly slows the following writes.
             finishedBefore = (long)Math.Max(finished / intervals, finishedBefore / Math.Pow(2, intervals));
             finished = 0;
+
+            // The quiet write may have waited behind another node's flood. If a larger window only makes writes slower, it must shrink.
+            quietLatency /= hasQueuedInLog ? 2 : 1;
+            hasQueuedInLog = false;
             intervalBegan = now;
         }
     }

@@ -323,8 +323,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
 
             if (write.Place is not null && !leadership.Leader.IsNone)
             {
-                var waited = now - write.Arrived;
-                if (waited >= options.MaxWait || waited >= write.Patience.MaxWait)
+                if (HasWaitedEnough(write, now - write.Arrived))
                 {
                     answers.Add(Finish(write, WriteOutcome.Failed(Shedding.Overloaded)));
                 }
@@ -400,6 +399,10 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         return (QueuedBytes > 0 && QueuedBytes + bytes > options.MaxQueuedBytesFor(bytes) + reserveBytes)
             || pending.Count >= maxPending + reserveCount;
     }
+
+    /// <summary>In a slow group, a write waits for up to three times its patience, so that it sees the window move on.</summary>
+    private bool HasWaitedEnough(PendingWrite write, TimeSpan waited) =>
+        waited >= options.MaxWait || waited >= 3 * write.Patience.MaxWait || (waited >= write.Patience.MaxWait && waited >= pacer.Interval);
 
     private bool MustRedirect(WriteRouting routing) =>
         routing == WriteRouting.LeaderOnly && !leadership.Leader.IsNone && !isLeader;

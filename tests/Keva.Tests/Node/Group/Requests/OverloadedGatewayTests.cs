@@ -19,10 +19,12 @@ public sealed class OverloadedGatewayTests
     private readonly WriteTracker<Sent> tracker =
         new(new GatewayOptions(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(3), 1 << 30, Session));
 
-    private readonly Queue<(ulong Sequence, int Bytes)> log = new();
+    private readonly Queue<(ulong Sequence, int Bytes, TimeSpan At)> log = new();
     private readonly List<(Sent Write, KevaFailure? Failure, TimeSpan Took)> answers = [];
     private readonly byte[] value = new byte[Large];
     private TimeSpan now;
+    private TimeSpan latency;
+    private int writesPerStep = 1;
     private long credit;
     private long applied;
 
@@ -52,19 +54,35 @@ public sealed class OverloadedGatewayTests
         Assert.All(answers, answer => Assert.Null(answer.Failure));
     }
 
+    [Theory]
+    [InlineData(300)]
+    [InlineData(600)]
+    [InlineData(1000)]
+    public void A_group_that_is_slow_to_answer_but_has_the_capacity_takes_a_steady_load(int milliseconds)
+    {
+        latency = TimeSpan.FromMilliseconds(milliseconds);
+        writesPerStep = 100;
+        Send(count: 1);
+        Run(steps: 110, () => { });
+
+        Run(steps: 1000, () => Send(count: 1));
+
+        Assert.All(answers, answer => Assert.Null(answer.Failure));
+    }
+
     [Fact]
     public void A_write_waits_only_as_long_as_its_client()
     {
         using var gone = new CancellationTokenSource();
         Send(count: 100);
-        Send(count: 1, new Patience(TimeSpan.FromMilliseconds(100), default));
+        Send(count: 1, new Patience(TimeSpan.FromMilliseconds(40), default));
         Send(count: 1, new Patience(MaxWait: null, gone.Token));
 
         Run(steps: 15, () => { });
         gone.Cancel();
         Run(steps: 150, () => { });
 
-        Assert.Equal([(100, 0.1), (101, 0.16)], answers.Where(one => one.Failure is not null).Select(Describe));
+        Assert.Equal([(100, 0.12), (101, 0.16)], answers.Where(one => one.Failure is not null).Select(Describe));
         Assert.Equal(100, applied);
 
         static (int, double) Describe((Sent Write, KevaFailure?, TimeSpan Took) one) => (one.Write.Number, one.Took.TotalSeconds);
@@ -100,12 +118,12 @@ public sealed class OverloadedGatewayTests
             send();
             foreach (var proposal in tracker.TakeProposals(now)?.Proposals ?? [])
             {
-                log.Enqueue((proposal.Id.Sequence, Math.Min(Large, proposal.Payload.Length)));
+                log.Enqueue((proposal.Id.Sequence, Math.Min(Large, proposal.Payload.Length), now));
             }
 
             now += Step;
-            credit = log.Count > 0 ? credit + Large : 0;
-            while (log.TryPeek(out var entry) && entry.Bytes <= credit)
+            credit = log.Count > 0 ? credit + (writesPerStep * Large) : 0;
+            while (log.TryPeek(out var entry) && entry.Bytes <= credit && now - entry.At >= latency)
             {
                 credit -= log.Dequeue().Bytes;
                 var result = new ApplyResult(new ProposalOrigin(Session, entry.Sequence), CommandKind.Set, ++applied, false, default);

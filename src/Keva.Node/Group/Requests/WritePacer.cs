@@ -42,7 +42,7 @@ internal sealed class WritePacer(TimeSpan maxWait)
 
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(150);
 
-    private static readonly TimeSpan NewestFirstTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MemoryOfTurns = TimeSpan.FromSeconds(1);
 
     // Sizes with the same number of binary digits share a queue.
     private readonly SortedDictionary<int, SizeQueue> queues = [];
@@ -55,7 +55,10 @@ internal sealed class WritePacer(TimeSpan maxWait)
     private TimeSpan loneLatency;
     private TimeSpan quietLatency;
     private bool hasQueuedInLog;
-    private TimeSpan? abandonedAt;
+
+    // The waiting writes that were lately served, and those that lost their clients. Both counts fade.
+    private double served;
+    private double abandoned;
 
     /// <summary>The number of waiting writes.</summary>
     public int Count { get; private set; }
@@ -112,6 +115,7 @@ internal sealed class WritePacer(TimeSpan maxWait)
     {
         var queue = queues.Values.MinBy(static one => one.Turn)!;
         var write = (ServesNewestFirst(queue, now) ? queue.Writes.Last : queue.Writes.First)!.Value;
+        served++;
         lastTurn = queue.Turn;
         queue.Turn += write.Cost;
         EndWait(write);
@@ -120,7 +124,7 @@ internal sealed class WritePacer(TimeSpan maxWait)
     }
 
     /// <summary>The client of a waiting write has disconnected.</summary>
-    public void OnAbandoned(TimeSpan now) => abandonedAt = now;
+    public void OnAbandoned() => abandoned++;
 
     /// <summary>Call this before <see cref="Remove"/> if the write has gone through the log.</summary>
     public void OnApplied(PacedWrite write, TimeSpan now)
@@ -166,6 +170,9 @@ internal sealed class WritePacer(TimeSpan maxWait)
             // The quiet write may have waited behind another node's flood. If a larger window only makes writes slower, it must shrink.
             quietLatency /= hasQueuedInLog ? 2 : 1;
             hasQueuedInLog = false;
+            var fading = Math.Pow(2, (now - intervalBegan) / MemoryOfTurns);
+            served /= fading;
+            abandoned /= fading;
             intervalBegan = now;
         }
     }
@@ -180,7 +187,7 @@ internal sealed class WritePacer(TimeSpan maxWait)
     {
         // After an idle time, the window needs an interval to grow.
         var isOld = now - queue.Writes.First!.Value.Arrived >= 2 * Interval;
-        return now - abandonedAt < NewestFirstTime || (isOld && waitingBytes > Window * (maxWait / Interval));
+        return 2 * abandoned > served + 1 || (isOld && waitingBytes > Window * (maxWait / Interval));
     }
 
     private void Admit(PacedWrite write, TimeSpan now)

@@ -316,7 +316,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
 
             if (write.Place is not null && write.Patience.Gone.IsCancellationRequested)
             {
-                pacer.OnAbandoned(now);
+                pacer.OnAbandoned();
                 answers.Add(Finish(write, WriteOutcome.Failed(Shedding.Overloaded)));
                 continue;
             }

@@ -89,6 +89,23 @@ public sealed class OverloadedGatewayTests
     }
 
     [Fact]
+    public void A_few_clients_that_disconnect_do_not_make_the_others_starve()
+    {
+        using var gone = new CancellationTokenSource();
+        gone.Cancel();
+        Send(count: 100);
+        Run(steps: 20, () => Send(count: 1));
+
+        Run(steps: 500, () =>
+        {
+            Send(count: 1);
+            Send(count: now.Milliseconds % 100 == 0 ? 1 : 0, new Patience(MaxWait: null, gone.Token));
+        });
+
+        Assert.Equal(50, answers.Count(answer => answer.Failure is not null));
+    }
+
+    [Fact]
     public void Small_writes_hardly_notice_a_flood_of_large_ones()
     {
         Run(steps: 300, () =>

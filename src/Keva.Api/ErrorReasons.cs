@@ -9,7 +9,7 @@ internal static class ErrorReasons
     /// <summary>No single Raft group has all keys. Clients up to 1.1 search the message for "are not together".</summary>
     public const string NotTogether = "not_together";
 
-    /// <summary>The cluster gets more writes than it can take. No other node, and no other form of the request, would do better.</summary>
+    /// <summary>The node gets more writes than it can pass through the log. No other form of the request would do better.</summary>
     public const string Overloaded = "overloaded";
 
     /// <summary>The node has no data, and so it knows no token.</summary>

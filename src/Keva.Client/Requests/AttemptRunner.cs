@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Headers;
 using System.Runtime.CompilerServices;
 using Keva.Client.Routing;
 
@@ -38,8 +39,9 @@ internal sealed class AttemptRunner(KnownNodes nodes, NodeConnections connection
 
             // A node's 503 does not count: an election ends much sooner, and a restarted or another node may soon have the address.
             var retryAfter = response.StatusCode == HttpStatusCode.TooManyRequests ? RetryAfter.Of(response, clock) : null;
+            var isFromFollower = NamesOtherLeader(response.Headers.NonValidated);
             var refusal = await ReadRefusalAsync(attempt, response, timer.Token).ConfigureAwait(false);
-            return (default, new NodeFailure(refusal, clock.GetElapsedTime(began)) { WantedWait = retryAfter });
+            return (default, new(refusal, clock.GetElapsedTime(began)) { WantedWait = retryAfter, IsFromFollower = isFromFollower });
         }
         catch (OperationCanceledException exception) when (cancellation.IsCancellationRequested)
         {
@@ -72,6 +74,11 @@ internal sealed class AttemptRunner(KnownNodes nodes, NodeConnections connection
             timers.Return(timer);
         }
     }
+
+    private static bool NamesOtherLeader(HttpHeadersNonValidated headers) =>
+        headers.TryGetValues("Keva-Leader", out var leader)
+        && headers.TryGetValues("Keva-Node", out var node)
+        && !string.Equals(leader.ToString(), node.ToString(), StringComparison.Ordinal);
 
     private ValueTask<T> AcceptAsync<T>(Attempt attempt, HttpResponseMessage response, AnswerReader<T> read, CancellationToken cancellation)
     {

@@ -229,8 +229,9 @@ internal sealed class Call
 
         if (failure.IsOverload)
         {
+            // A follower may only have a slow disk or link of its own.
             reason = failure;
-            return Verdict.BackOff;
+            return failure.IsFromFollower ? Verdict.FailOver : Verdict.BackOff;
         }
 
         if (Request.WithoutWrites is not null && !skipsAllWrites && EntrySender.MayConcernOnlySomeCalls(error))
@@ -327,7 +328,7 @@ internal enum Verdict
     /// <summary>The node is fine, and gets a corrected request.</summary>
     Resend,
 
-    /// <summary>The cluster is overloaded. The request goes to the same node again, after a pause.</summary>
+    /// <summary>The leader is overloaded. The request goes to the same node again, after a pause.</summary>
     BackOff,
 
     FailOver,

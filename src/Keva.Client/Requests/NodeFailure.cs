@@ -36,6 +36,9 @@ internal sealed record NodeFailure(KevaException Error, TimeSpan Duration)
     /// <inheritdoc cref="ErrorReasons.Overloaded"/>
     public bool IsOverload => Error.Reason == ErrorReasons.Overloaded;
 
+    /// <summary>Whether the node that has refused names another node as the leader of the request's keys.</summary>
+    public bool IsFromFollower { get; init; }
+
     /// <summary>Whether the cluster would refuse further writes, too, however many the client sent.</summary>
     public bool IsForLackOfCapacity => IsOverload || Error.Code == "disk_full";
 

@@ -211,10 +211,10 @@ internal sealed record Requester
         return left;
     }
 
-    /// <summary>Only a call's first attempt goes to the leader. Retries go to the client's own nodes, which forward them.</summary>
+    /// <summary>A call goes to the leader, unless an attempt has failed. Retries go to the client's own nodes, which forward them.</summary>
     public async ValueTask<(NodeEndpoint Node, LeaderNode? Leader)> ChooseAsync(Call call, KeyGroup? group, CancellationToken cancellation)
     {
-        var hasFailed = call.LastFailure is not null;
+        var hasFailed = call.LastFailure is not (null or { IsOverload: true, IsFromFollower: false });
         if (!hasFailed && group?.Leader is { Address: { } direct } leader)
         {
             return (direct, leader);

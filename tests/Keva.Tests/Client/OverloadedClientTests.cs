@@ -50,6 +50,20 @@ public sealed class OverloadedClientTests
     }
 
     [Fact]
+    public async Task A_write_that_an_overloaded_follower_refuses_goes_to_another_node()
+    {
+        using var handler = new FakeNodeHandler((request, _) =>
+        {
+            var answer = request.RequestUri!.Host == "host1" ? Overloaded() : FakeNodeHandler.Json("""{"revision":7}""");
+            answer.Headers.Add("Keva-Leader", "host2");
+            return Task.FromResult(answer);
+        });
+        await using var client = handler.CreateClient("http://host1:3800,http://host2:3800");
+
+        Assert.Equal(7, await client.SetAsync("key", "value"));
+    }
+
+    [Fact]
     public async Task The_record_of_a_cancelled_write_is_reported_once_the_write_has_ended()
     {
         var clock = new ManualTime();

@@ -1,9 +1,12 @@
+using Keva.Api;
+
 namespace Keva.Client.Queues;
 
 /// <summary>A worker's claim on a job. It renews itself until the job is finished, or the claim is disposed of.</summary>
 internal sealed class JobClaim : IAsyncDisposable
 {
     private const int RenewalsPerClaimTime = 5;
+    private const int MaxFinishAttempts = 20;
 
     private readonly WorkerContext context;
     private readonly string claimKey;
@@ -113,13 +116,33 @@ internal sealed class JobClaim : IAsyncDisposable
         isFinishing = true;
         try
         {
-            var result = await context.Client.TransactAsync(finish).ConfigureAwait(false);
+            var result = await TransactDespiteOverloadAsync(finish).ConfigureAwait(false);
             IsFinished |= result.Succeeded;
             return result;
         }
         finally
         {
             isFinishing = IsFinished;
+        }
+    }
+
+    /// <summary>A job that is not finished runs again, which would only add to the overload.</summary>
+    private async Task<KevaTransactionResult> TransactDespiteOverloadAsync(KevaTransaction finish)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await context.Client.TransactAsync(finish).ConfigureAwait(false);
+            }
+            catch (KevaException refusal) when (refusal.Reason == ErrorReasons.Overloaded && attempt < MaxFinishAttempts)
+            {
+                // Nothing was done, and the client has already waited for a while.
+                if (lost.IsCancellationRequested)
+                {
+                    throw;
+                }
+            }
         }
     }
 

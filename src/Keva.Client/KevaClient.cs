@@ -137,7 +137,16 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     internal void DeclareOptionalRight(string right) => requester.Access.DeclareOptional(right);
 
     /// <summary>Returns a call after which the failed write can no longer happen; null if no such call is needed.</summary>
-    internal Func<Task>? SettlerOf(KevaException? error) => error?.Unsettled is { } write ? () => write.SettleAsync(requester) : null;
+    internal Func<Task>? SettlerOf(KevaException? error)
+    {
+        if (error?.Unsettled is not { } write)
+        {
+            return null;
+        }
+
+        requester.Abandoned.Keep(write.Idempotency);
+        return () => write.SettleAsync(requester);
+    }
 
     /// <summary>Like <see cref="TryTouchAsync"/>, but it also works if other clients have used up the idempotency records.</summary>
     internal Task<bool> RenewAsync(string key, TimeSpan ttl, long ifRevision, CancellationToken cancellation) =>

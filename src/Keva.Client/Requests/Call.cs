@@ -39,6 +39,7 @@ internal sealed class Call
     /// <summary>The most informative of the other failures.</summary>
     private NodeFailure? reason;
     private TimeSpan slowestFailure;
+    private int doubts;
     private int timeouts;
     private int pauses;
 
@@ -63,7 +64,7 @@ internal sealed class Call
 
     public bool WasBusy => LastFailure?.Error.Code == "busy";
 
-    /// <inheritdoc cref="Admission.IsThrottled"/>
+    /// <summary>Whether the cluster has lately been overloaded, or slow to answer writes.</summary>
     public bool IsThrottled { get; set; }
 
     public TimeSpan TotalTime => timeout + Request.Wait;
@@ -118,7 +119,7 @@ internal sealed class Call
     {
         var limit = Min(Doubled(FirstTimeLimit, timeouts), MaxTimeLimit);
 
-        // In an overload, an admitted write is slow at every node. Giving it up early would only waste its place in the log.
+        // Such a write is slow at every node. Giving it up early would waste its place in the log, and keep its record for ten minutes.
         if (IsThrottled && limit < MaxFirstTimeLimit)
         {
             limit = MaxFirstTimeLimit;
@@ -177,12 +178,13 @@ internal sealed class Call
         }
     }
 
-    /// <summary>The caller has cancelled an attempt. Returns the idempotency keys whose records the cluster may soon drop.</summary>
-    public List<string> OnCancelled()
+    /// <summary>The call ends without an answer. Returns the idempotency keys whose records the cluster may soon drop.</summary>
+    /// <param name="isInAttempt">Whether the caller has cancelled an attempt that may have been sent.</param>
+    public List<string> OnAbandoned(bool isInAttempt)
     {
         // The attempt's report may not have arrived.
         List<string> keys = [.. Request.Answered?.Split(',') ?? []];
-        if (doubt is null && Request is { NeedsIdempotencyKey: true, Idempotency: { } number })
+        if (doubts + (isInAttempt ? 1 : 0) == 1 && Request is { NeedsIdempotencyKey: true, Idempotency: { } number })
         {
             keys.Add(number.Key);
         }
@@ -224,6 +226,7 @@ internal sealed class Call
         if (Request.IsWrite && failure.MayHaveActed && !changesNothing)
         {
             doubt = failure.OrBetter(doubt);
+            doubts++;
             return Verdict.FailOver;
         }
 

@@ -18,7 +18,7 @@ internal sealed record Requester
 
     private readonly NodeConnections connections;
     private readonly IdempotencyKeySource idempotencyKeys;
-    private readonly AbandonedWrites abandonedWrites = new();
+    private readonly SlowWrites slowWrites;
 
     public Requester(KnownNodes nodes, NodeConnections connections, TimeSpan timeout, LeaderDiscovery? leaders = null)
     {
@@ -27,12 +27,15 @@ internal sealed record Requester
         Timeout = timeout;
         Leaders = leaders;
         idempotencyKeys = new IdempotencyKeySource(Runtime);
+        slowWrites = new SlowWrites(Clock);
         Attempts = new AttemptRunner(nodes, connections, leaders);
     }
 
     public KnownNodes Nodes { get; }
 
     public AttemptRunner Attempts { get; }
+
+    public AbandonedWrites Abandoned { get; } = new();
 
     /// <summary>Null if any number of requests may be in flight.</summary>
     public RequestLimits? Limits { get; init; }
@@ -173,13 +176,14 @@ internal sealed record Requester
         cancellation);
 
     /// <summary>Reports idempotency keys with a transaction that does nothing. The request does not appear in telemetry.</summary>
-    /// <param name="key">Any key that the client may read.</param>
+    /// <param name="key">A key that the client may read, in the group of the records.</param>
     /// <exception cref="KevaException">The request was refused, or not answered in time.</exception>
     public ValueTask<NodeAnswer> ReportAnsweredAsync(string answered, string key)
     {
         var nothing = new KevaTransaction { If = [KevaCondition.RevisionIs(key, long.MaxValue)], Then = [KevaCommand.Get(key)] };
         var request = new NodeRequest("report", HttpMethod.Post, "/v1/storage/txn")
         {
+            Key = key,
             Body = KevaJson.Write(nothing.ToMessage(), KevaJson.Default.TransactionMessage),
             IsJson = true,
             IsRead = true,
@@ -291,6 +295,12 @@ internal sealed record Requester
             }
 
             var verdict = call.OnFailure(failure);
+            if (!AsksOnce && !call.IsFair(TimeLeft(call)))
+            {
+                // No further attempt will follow.
+                Abandoned.Add(call, group, call.OnAbandoned(isInAttempt: false), this);
+            }
+
             if (verdict == Verdict.GiveUp)
             {
                 throw call.ToException();
@@ -366,16 +376,18 @@ internal sealed record Requester
                 throw call.ToException();
             }
 
+            call.IsThrottled |= call.Request.NeedsIdempotencyKey && slowWrites.AreRecent;
             var timeLimit = AsksOnce ? left : call.TimeLimit(left);
             var attempt = new Attempt(node, call.Request, group, timeLimit, expected);
             var (answer, failure) = await Attempts.RunAsync(attempt, IsOnCallingThread, read, cancellation).ConfigureAwait(false);
             end = RequestLimits.EndOf(failure);
+            slowWrites.OnAttempt(call, Clock.GetElapsedTime(entered));
             return new(node, leader, answer, failure) { WasCutShort = call.IsCutShort(left) };
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
             end = RequestEnd.Abandoned;
-            abandonedWrites.Add(call, this);
+            Abandoned.Add(call, group, call.OnAbandoned(isInAttempt: true), this);
             throw;
         }
         finally

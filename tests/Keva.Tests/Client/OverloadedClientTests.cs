@@ -87,6 +87,41 @@ public sealed class OverloadedClientTests
         Assert.Equal(Header(write, "Idempotency-Key"), Header(report, "Idempotency-Answered"));
     }
 
+    [Fact]
+    public async Task While_writes_are_slow_a_write_with_a_short_timeout_gets_one_attempt_and_its_record_is_reported()
+    {
+        var clock = new ManualTime();
+        using var handler = new FakeNodeHandler(async (request, cancellation) =>
+        {
+            requests.Writer.TryWrite(request);
+            await Task.Delay(request.Method == HttpMethod.Put ? Timeout.InfiniteTimeSpan : TimeSpan.Zero, cancellation);
+            return FakeNodeHandler.Json("{}");
+        });
+        await using var client = handler.CreateClient(clock: clock, timeout: TimeSpan.FromMilliseconds(600));
+        _ = client.SetAsync("first", "value");
+        await AdvanceUntilAsync(request => Header(request, "Keva-Timeout") != "200ms");
+
+        var second = client.SetAsync("second", "value");
+        var write = await AdvanceUntilAsync(request => request.RequestUri!.AbsolutePath.EndsWith("second", StringComparison.Ordinal));
+        var report = await AdvanceUntilAsync(request => request.Method == HttpMethod.Post);
+
+        Assert.Equal(KevaException.NoAnswer, (await Assert.ThrowsAsync<KevaException>(() => second)).Code);
+        Assert.Equal(Header(write, "Idempotency-Key"), Header(report, "Idempotency-Answered"));
+
+        async Task<HttpRequestMessage> AdvanceUntilAsync(Func<HttpRequestMessage, bool> isWanted)
+        {
+            using var deadline = new CancellationTokenSource(Deadline);
+            HttpRequestMessage? request;
+            while (!requests.Reader.TryRead(out request) || request.Method == HttpMethod.Get || !isWanted(request))
+            {
+                clock.Advance(TimeSpan.FromMilliseconds(10));
+                await Task.Delay(TimeSpan.FromMilliseconds(1), deadline.Token);
+            }
+
+            return request;
+        }
+    }
+
     private static string Header(HttpRequestMessage request, string name) => request.Headers.NonValidated[name].ToString();
 
     private static HttpResponseMessage Overloaded()

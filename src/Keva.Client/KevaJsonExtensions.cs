@@ -136,7 +136,7 @@ public static class KevaJsonExtensions
         TimeSpan ttl,
         CancellationToken cancellationToken = default)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(ttl, TimeSpan.Zero);
+        _ = RequestText.MillisecondsOf(ttl);
         return UpdateAsync(client, key, update, typeInfo, ttl, cancellationToken);
     }
 

@@ -81,7 +81,8 @@ internal static class RequestText
         if (time == KevaClient.KeepTimeToLive)
         {
             throw new ArgumentOutOfRangeException(
-                nameof(time), "Only a set takes KevaClient.KeepTimeToLive. An increment keeps an existing key's deadline anyway.");
+                nameof(time),
+                "Only a set takes KevaClient.KeepTimeToLive. An increment or an update keeps an existing key's deadline anyway.");
         }
 
         ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.FromMilliseconds(1));

@@ -187,7 +187,7 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
 
             var named = string.Join(", ", keys.Order(StringComparer.Ordinal).Take(MaxNamedKeys).Select(static key => $"'{key}'"));
             var more = keys.Count > MaxNamedKeys ? FormattableString.Invariant($" and {keys.Count - MaxNamedKeys} more") : "";
-            return $"The JSON in {named}{more} is not valid, so the application lacks the current settings.";
+            return $"The JSON in {named}{more} is not valid, so the application lacks the current settings. Correct the value in Keva.";
         }
     }
 

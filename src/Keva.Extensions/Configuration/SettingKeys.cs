@@ -83,7 +83,7 @@ internal sealed class SettingKeys(string prefix, bool parsesJson = false)
 
         if (former is not { IsInvalid: true })
         {
-            var result = lastValid is null ? "it counts as plain text" : "the application keeps the last valid settings of this key";
+            var result = lastValid is null ? "the application lacks the settings of this key" : "the application keeps the last valid settings of this key";
             warn($"The value of '{section.Keys[^1]}' is not valid JSON, so {result}.");
         }
 

@@ -28,7 +28,8 @@ internal sealed class VersionHistory(IKeyStore keys, IKeyStore unguarded, Access
 
     private static readonly KevaFailure HasExpired = new(
         KevaError.BadRequest,
-        "The key has expired, and would come back without an expiry; nothing was done. If you want that, name one of its versions.");
+        "The key has expired, and would come back without an expiry; nothing was done. "
+        + "If you want that, name one of its versions with 'to'. 'keva kv history' lists them.");
 
     public Task<HistoryPage> ReadAsync(HistoryQuery query) => query.IsPrefix ? ReadPrefixAsync(query) : ReadKeyAsync(query);
 

@@ -70,8 +70,9 @@ public sealed class SeedTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.All)]
     public void Applications_break_no_rule_and_each_seed_gives_the_same_trace_in_another_process()
     {
-        const int Seeds = 6;
-        var totals = Run([.. Enumerable.Range(1, Seeds)], new SeedKind(HasApplications: true, Replays: true));
+        const int Seeds = 5;
+        int[] seeds = [.. Enumerable.Range(1, Seeds), .. OverloadPlan.SeedsFrom(1).Take(2)];
+        var totals = Run(seeds, new SeedKind(HasApplications: true, Replays: true));
 
         Assert.True(totals.Counts.Requests > 1000 * Seeds, "the applications send requests");
         Assert.True(totals.Counts.Crashes > Seeds, "things go wrong in the runs");

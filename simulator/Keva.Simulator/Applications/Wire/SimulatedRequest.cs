@@ -118,7 +118,8 @@ internal sealed class SimulatedRequest(
         var passage = RequestPassage ?? link.DrawPassage();
 
         // With the body in it, two traces differ at the request that has read the real clock, and not at some later hash of the store.
-        var text = Encoding.ASCII.GetString(Array.ConvertAll(body[..Math.Min(body.Length, MaxTracedBytes)], one => one < ' ' ? (byte)'.' : one));
+        var traced = body[..Math.Min(body.Length, MaxTracedBytes)];
+        var text = Encoding.ASCII.GetString(Array.ConvertAll(traced, one => one < ' ' ? (byte)'.' : one));
         Log($"goes to {destination.Front?.ToString() ?? "no node"} {text}".TrimEnd());
         if (destination is { Front: null, IsProxy: false })
         {

@@ -160,7 +160,7 @@ public sealed class KevaCommand
     public static KevaCommand SetJson<T>(string key, T value, JsonTypeInfo<T> typeInfo, TimeSpan? ttl = null) =>
         SetWithoutCopy(key, JsonSerializer.SerializeToUtf8Bytes(value, typeInfo), ttl);
 
-    /// <summary>Serializes a value with reflection and <see cref="JsonSerializerOptions.Web"/>, with its fields, and sets the key.</summary>
+    /// <summary>Serializes a value and its fields with reflection and <see cref="JsonSerializerOptions.Web"/>, and sets the key.</summary>
     /// <inheritdoc cref="SetJson{T}(string, T, JsonTypeInfo{T}, TimeSpan?)" path="/example"/>
     [RequiresUnreferencedCode(KevaJsonExtensions.NeedsReflection)]
     [RequiresDynamicCode(KevaJsonExtensions.NeedsReflection)]

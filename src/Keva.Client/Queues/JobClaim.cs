@@ -46,6 +46,9 @@ internal sealed class JobClaim : IAsyncDisposable
     /// <summary>A handler calls this if its work is done, and it only waits before it returns.</summary>
     public Action LetNextJobStart { get; set; } = static () => { };
 
+    /// <summary>Cancelled once a worker that stops no longer waits for its jobs.</summary>
+    public CancellationToken Interruption { get; set; }
+
     public bool HasTriedToFinish { get; private set; }
 
     public bool HoldsLock => heldLock is not null;
@@ -65,7 +68,7 @@ internal sealed class JobClaim : IAsyncDisposable
         }
 
         HasTriedToFinish = true;
-        var result = await TryFinishAsync(effects).ConfigureAwait(false);
+        var result = await TryFinishDespiteOverloadAsync(effects).ConfigureAwait(false);
         if (result.Succeeded)
         {
             return result;
@@ -82,7 +85,7 @@ internal sealed class JobClaim : IAsyncDisposable
         throw new OperationCanceledException("The worker has lost its claim on the job.", LostToken);
     }
 
-    /// <summary>Like <see cref="FinishAsync"/>, but a lost claim is a failed condition like any other.</summary>
+    /// <summary>Like <see cref="FinishAsync"/>, but a lost claim is only a failed condition, and no refusal is repeated.</summary>
     public async Task<KevaTransactionResult> TryFinishAsync(KevaTransaction effects)
     {
         var result = await SendFinishAsync(effects).ConfigureAwait(false);
@@ -116,7 +119,7 @@ internal sealed class JobClaim : IAsyncDisposable
         isFinishing = true;
         try
         {
-            var result = await TransactDespiteOverloadAsync(finish).ConfigureAwait(false);
+            var result = await context.Client.TransactAsync(finish).ConfigureAwait(false);
             IsFinished |= result.Succeeded;
             return result;
         }
@@ -127,18 +130,18 @@ internal sealed class JobClaim : IAsyncDisposable
     }
 
     /// <summary>A job that is not finished runs again, which would only add to the overload.</summary>
-    private async Task<KevaTransactionResult> TransactDespiteOverloadAsync(KevaTransaction finish)
+    private async Task<KevaTransactionResult> TryFinishDespiteOverloadAsync(KevaTransaction effects)
     {
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                return await context.Client.TransactAsync(finish).ConfigureAwait(false);
+                return await TryFinishAsync(effects).ConfigureAwait(false);
             }
             catch (KevaException refusal) when (refusal.Reason == ErrorReasons.Overloaded && attempt < MaxFinishAttempts)
             {
                 // Nothing was done, and the client has already waited for a while.
-                if (lost.IsCancellationRequested)
+                if (lost.IsCancellationRequested || Interruption.IsCancellationRequested)
                 {
                     throw;
                 }

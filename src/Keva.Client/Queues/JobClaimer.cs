@@ -1,3 +1,5 @@
+using Keva.Api;
+
 namespace Keva.Client.Queues;
 
 /// <summary>
@@ -61,7 +63,8 @@ internal sealed class JobClaimer(WorkerContext context, TakenJobs taken)
                 ? new JobClaim(context, job, entry with { Revision = result.Results[0]!.Revision }, heldLock: null, asked)
                 : null;
         }
-        catch (KevaException exception) when (exception.Code is StoreFull or "value_too_large" or "key_too_large")
+        catch (KevaException exception)
+            when (exception is { Code: StoreFull or "value_too_large" or "key_too_large" } or { Reason: ErrorReasons.Overloaded })
         {
             return null;
         }

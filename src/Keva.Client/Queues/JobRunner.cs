@@ -42,6 +42,7 @@ internal sealed class JobRunner(WorkerContext context, JobPicker picker, TakenJo
             }
 
             claim.LetNextJobStart = slot.LetNextJobStart;
+            claim.Interruption = stop;
             if (claim.Attempt > context.Options.MaxAttempts)
             {
                 await MoveToDeadLettersAsync(claim, new JobFailedException(NoResult)).ConfigureAwait(false);

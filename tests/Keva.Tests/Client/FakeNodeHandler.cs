@@ -18,6 +18,13 @@ internal sealed class FakeNodeHandler(Func<HttpRequestMessage, CancellationToken
     public static HttpResponseMessage Refusal(HttpStatusCode status, string code) =>
         new(status) { Content = new StringContent($$"""{"error":"refused","code":"{{code}}"}"""), Headers = { { "Keva-Node", "host1" } } };
 
+    public static HttpResponseMessage Overloaded()
+    {
+        var refusal = Refusal(HttpStatusCode.TooManyRequests, "busy");
+        refusal.Content = new StringContent("""{"error":"refused","code":"busy","reason":"overloaded"}""");
+        return refusal;
+    }
+
     /// <param name="addresses">The addresses of the nodes.</param>
     /// <param name="clock">The client's clock; the system's by default.</param>
     /// <param name="timeout">For how long the client waits for an answer. The default is more than a busy machine needs.</param>

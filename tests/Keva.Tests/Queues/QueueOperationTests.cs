@@ -62,6 +62,66 @@ public sealed class QueueOperationTests(InProcessNode shared) : IClassFixture<In
         async Task<string[]> IdsAsync(KevaJobState state) => await Queue.ListAsync(state).Select(job => job.Id).ToArrayAsync();
     }
 
+    // With a second job, the finish also claims that job.
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Each_job_runs_once_although_an_overload_refuses_a_finish_for_longer_than_the_timeout(int jobs)
+    {
+        var clock = new ManualTime();
+        using var overload = new RefusedWrites(calls: 2);
+        await using var client = new KevaClient(new KevaClientOptions { Addresses = shared.Node.Address, Handler = overload }, clock);
+        var ids = await Task.WhenAll(Enumerable.Range(0, jobs).Select(_ => Queue.AddAsync("job")));
+        var runs = new ConcurrentQueue<string>();
+        using var stop = new CancellationTokenSource();
+        var working = new KevaQueue<string>(client, name).WorkAsync(HandleAsync, new() { ClaimTime = TimeSpan.FromHours(1) }, stop.Token);
+
+        await UntilAsync(async () =>
+        {
+            clock.Advance(overload.IsRefusing ? TimeSpan.FromMilliseconds(500) : TimeSpan.Zero);
+            return await Queue.CountAsync() == new KevaQueueCounts(Ready: 0, Running: 0, Delayed: 0, Dead: 0);
+        });
+        await stop.CancelAsync();
+        await working;
+
+        Assert.Equal(ids.Select(id => $"{id} 1").Order(StringComparer.Ordinal), runs.Order(StringComparer.Ordinal), StringComparer.Ordinal);
+
+        Task HandleAsync(KevaJob<string> job, CancellationToken cancellation)
+        {
+            runs.Enqueue(FormattableString.Invariant($"{job.Id} {job.Attempt}"));
+            overload.HasBegun = true;
+            return Task.CompletedTask;
+        }
+    }
+
+    [Fact]
+    public async Task A_worker_stops_although_an_overload_refuses_a_finish()
+    {
+        var clock = new ManualTime();
+        using var overload = new RefusedWrites(calls: int.MaxValue);
+        await using var client = new KevaClient(new KevaClientOptions { Addresses = shared.Node.Address, Handler = overload }, clock);
+        await Queue.AddAsync("job");
+        using var stop = new CancellationTokenSource();
+        var options = new KevaWorkerOptions { ClaimTime = TimeSpan.FromHours(1), StopTimeout = TimeSpan.Zero };
+        var working = new KevaQueue<string>(client, name).WorkAsync(HandleAsync, options, stop.Token);
+        await UntilAsync(() => Task.FromResult(overload.IsRefusing));
+
+        await stop.CancelAsync();
+        await UntilAsync(() =>
+        {
+            clock.Advance(TimeSpan.FromMilliseconds(500));
+            return Task.FromResult(working.IsCompleted);
+        });
+
+        Assert.InRange(overload.Writes, 1, 2);
+
+        Task HandleAsync(KevaJob<string> job, CancellationToken cancellation)
+        {
+            overload.HasBegun = true;
+            return Task.CompletedTask;
+        }
+    }
+
     [Theory]
     [InlineData(KevaJobState.Ready)]
     [InlineData(KevaJobState.Delayed)]
@@ -385,6 +445,32 @@ public sealed class QueueOperationTests(InProcessNode shared) : IClassFixture<In
             }
 
             return response;
+        }
+    }
+
+    /// <summary>Refuses all attempts of the next writes, as an overloaded node does.</summary>
+    private sealed class RefusedWrites(int calls) : DelegatingHandler(new SocketsHttpHandler { UseProxy = false })
+    {
+        private readonly ConcurrentDictionary<string, bool> writes = new(StringComparer.Ordinal);
+
+        public bool HasBegun { get; set; }
+
+        public int Writes => writes.Count;
+
+        public bool IsRefusing => Writes > 0 && Writes <= calls;
+
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            if (HasBegun && request.Headers.NonValidated.TryGetValues("Idempotency-Key", out var key))
+            {
+                writes[key.ToString()] = true;
+                if (IsRefusing)
+                {
+                    return Task.FromResult(FakeNodeHandler.Overloaded());
+                }
+            }
+
+            return base.SendAsync(request, cancellationToken);
         }
     }
 

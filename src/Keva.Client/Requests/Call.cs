@@ -119,7 +119,7 @@ internal sealed class Call
     {
         var limit = Min(Doubled(FirstTimeLimit, timeouts), MaxTimeLimit);
 
-        // Such a write is slow at every node. Giving it up early would waste its place in the log, and keep its record for ten minutes.
+        // No other node would be faster. Giving the write up early would waste its place in the log, and keep its record for ten minutes.
         if (IsThrottled && limit < MaxFirstTimeLimit)
         {
             limit = MaxFirstTimeLimit;
@@ -178,13 +178,15 @@ internal sealed class Call
         }
     }
 
-    /// <summary>The call ends without an answer. Returns the idempotency keys whose records the cluster may soon drop.</summary>
-    /// <param name="isInAttempt">Whether the caller has cancelled an attempt that may have been sent.</param>
-    public List<string> OnAbandoned(bool isInAttempt)
+    /// <summary>The caller has cancelled an attempt that may have been sent.</summary>
+    public void OnAttemptCancelled() => doubts++;
+
+    /// <summary>For a call that has ended without an answer: the idempotency keys whose records the cluster may soon drop.</summary>
+    public List<string> AbandonedRecords()
     {
         // The attempt's report may not have arrived.
         List<string> keys = [.. Request.Answered?.Split(',') ?? []];
-        if (doubts + (isInAttempt ? 1 : 0) == 1 && Request is { NeedsIdempotencyKey: true, Idempotency: { } number })
+        if (doubts == 1 && Request is { NeedsIdempotencyKey: true, Idempotency: { } number })
         {
             keys.Add(number.Key);
         }

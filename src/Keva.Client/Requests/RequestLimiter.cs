@@ -5,7 +5,7 @@ internal readonly record struct Flow(string Operation, string? Group, string? Fo
 
 /// <summary>How the wait for a place has ended.</summary>
 /// <param name="HasPlace">If true, the caller must call <see cref="RequestLimiter.Leave"/>.</param>
-/// <param name="WasCrowded">Whether the request has waited while the cluster served other requests of its flow.</param>
+/// <param name="WasCrowded">Whether the request has waited while the cluster served or refused other requests of its flow.</param>
 internal readonly record struct Admission(bool HasPlace, bool WasCrowded)
 {
     /// <summary>Whether the cluster has lately refused requests of the flow for lack of capacity.</summary>

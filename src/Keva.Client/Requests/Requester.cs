@@ -215,7 +215,7 @@ internal sealed record Requester
         return left;
     }
 
-    /// <summary>A call goes to the leader, unless an attempt has failed. Retries go to the client's own nodes, which forward them.</summary>
+    /// <summary>A call goes to the leader, unless an attempt has failed. Retries go to the client's nodes, which forward them.</summary>
     public async ValueTask<(NodeEndpoint Node, LeaderNode? Leader)> ChooseAsync(Call call, KeyGroup? group, CancellationToken cancellation)
     {
         var hasFailed = call.LastFailure is not (null or { IsOverload: true, IsFromFollower: false });
@@ -282,62 +282,65 @@ internal sealed record Requester
     {
         var group = GroupOf(call.Request);
         var failovers = 0;
-        while (true)
+        try
         {
-            var outcome = earlier ?? await AttemptAsync(call, group, expected, read, cancellation).ConfigureAwait(false);
-            earlier = null;
-            var node = outcome.Node;
-            if (outcome.Failure is not { } failure)
+            while (true)
             {
-                call.OnAnswer();
-                Nodes.OnAnswer(node);
-                return outcome.Answer!;
-            }
+                var outcome = earlier ?? await AttemptAsync(call, group, expected, read, cancellation).ConfigureAwait(false);
+                earlier = null;
+                var node = outcome.Node;
+                if (outcome.Failure is not { } failure)
+                {
+                    call.OnAnswer();
+                    Nodes.OnAnswer(node);
+                    return outcome.Answer!;
+                }
 
-            var verdict = call.OnFailure(failure);
-            if (!AsksOnce && !call.IsFair(TimeLeft(call)))
-            {
-                // No further attempt will follow.
-                Abandoned.Add(call, group, call.OnAbandoned(isInAttempt: false), this);
-            }
+                var verdict = call.OnFailure(failure);
+                if (verdict == Verdict.GiveUp)
+                {
+                    throw call.ToException();
+                }
 
-            if (verdict == Verdict.GiveUp)
-            {
-                throw call.ToException();
-            }
+                if (verdict == Verdict.Resend)
+                {
+                    continue;
+                }
 
-            if (verdict == Verdict.Resend)
-            {
-                continue;
-            }
+                if (verdict == Verdict.BackOff && !AsksOnce)
+                {
+                    var pause = call.NextPause(FairTimeLeft(call), awaitsMembers: false, addresses: 1);
+                    await DelayAsync(pause, cancellation).ConfigureAwait(false);
+                    continue;
+                }
 
-            if (verdict == Verdict.BackOff && !AsksOnce)
-            {
-                var pause = call.NextPause(FairTimeLeft(call), awaitsMembers: false, addresses: 1);
-                await DelayAsync(pause, cancellation).ConfigureAwait(false);
-                continue;
-            }
+                if (outcome.WasCutShort && failure.IsTimeout && TimeLeft(call) < call.FirstTimeLimit / 10)
+                {
+                    // Only a probe can tell whether the node is to blame.
+                    _ = Nodes.Probes.TryLeaveAsync(node);
+                    throw call.ToException();
+                }
 
-            if (outcome.WasCutShort && failure.IsTimeout && TimeLeft(call) < call.FirstTimeLimit / 10)
-            {
-                // Only a probe can tell whether the node is to blame.
-                _ = Nodes.Probes.TryLeaveAsync(node);
-                throw call.ToException();
-            }
+                if (outcome.Leader is { } leader)
+                {
+                    leader.OnFailure(failure);
+                    Ring.FailOver(node, withUntried: false);
+                    continue;
+                }
 
-            if (outcome.Leader is { } leader)
-            {
-                leader.OnFailure(failure);
-                Ring.FailOver(node, withUntried: false);
-                continue;
+                Nodes.OnFailure(node, failure);
+                failovers++;
+                var moving = AsksOnce
+                    ? MoveOnceAsync(call, node, failure, failovers, cancellation)
+                    : FailOverAsync(call, node, failovers, cancellation);
+                await moving.ConfigureAwait(false);
             }
-
-            Nodes.OnFailure(node, failure);
-            failovers++;
-            var moving = AsksOnce
-                ? MoveOnceAsync(call, node, failure, failovers, cancellation)
-                : FailOverAsync(call, node, failovers, cancellation);
-            await moving.ConfigureAwait(false);
+        }
+        catch (Exception exception) when (!AsksOnce || exception is OperationCanceledException)
+        {
+            // No further attempt will follow.
+            Abandoned.Add(call, group, call.AbandonedRecords(), this);
+            throw;
         }
     }
 
@@ -381,13 +384,13 @@ internal sealed record Requester
             var attempt = new Attempt(node, call.Request, group, timeLimit, expected);
             var (answer, failure) = await Attempts.RunAsync(attempt, IsOnCallingThread, read, cancellation).ConfigureAwait(false);
             end = RequestLimits.EndOf(failure);
-            slowWrites.OnAttempt(call, Clock.GetElapsedTime(entered));
+            slowWrites.OnAttempt(call, Clock.GetElapsedTime(entered), isAnswered: failure is null);
             return new(node, leader, answer, failure) { WasCutShort = call.IsCutShort(left) };
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
             end = RequestEnd.Abandoned;
-            Abandoned.Add(call, group, call.OnAbandoned(isInAttempt: true), this);
+            call.OnAttemptCancelled();
             throw;
         }
         finally

@@ -16,11 +16,21 @@ internal sealed class SlowWrites(TimeProvider clock)
         }
     }
 
-    public void OnAttempt(Call call, TimeSpan duration)
+    public void OnAttempt(Call call, TimeSpan duration, bool isAnswered)
     {
-        if (call.Request.NeedsIdempotencyKey && duration > call.FirstTimeLimit * 0.75)
+        if (!call.Request.NeedsIdempotencyKey)
+        {
+            return;
+        }
+
+        if (duration > call.FirstTimeLimit * 0.75)
         {
             Volatile.Write(ref slowAt, clock.GetTimestamp());
+        }
+        else if (isAnswered && Volatile.Read(ref slowAt) != 0)
+        {
+            // The cluster is fast, so a slow write has met a node that hangs. Such a write needs the time for a second attempt.
+            Volatile.Write(ref slowAt, 0);
         }
     }
 }

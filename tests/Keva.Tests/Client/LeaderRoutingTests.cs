@@ -309,6 +309,44 @@ public sealed class LeaderRoutingTests : IDisposable
         await Task.WhenAll(first).WaitAsync(Deadline);
     }
 
+    [Fact]
+    public async Task The_record_of_a_cancelled_write_is_reported_to_the_leader_of_its_group()
+    {
+        await using var keva = await ConnectAsync();
+        var arrived = Channel.CreateUnbounded<FakeSpreadCluster.RecordedRequest>();
+        nodes.Before = async (seen, cancellation) =>
+        {
+            arrived.Writer.TryWrite(seen);
+            await Task.Delay(seen.Method == HttpMethod.Put ? Timeout.InfiniteTimeSpan : TimeSpan.Zero, cancellation);
+            return null;
+        };
+        string[] keys = ["app/1", "shop/1", "user:1"];
+        foreach (var key in keys)
+        {
+            using var cancel = new CancellationTokenSource();
+            var set = keva.SetAsync(key, "1", cancellationToken: cancel.Token);
+            await NextAsync(seen => seen.Method == HttpMethod.Put);
+            await cancel.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => set);
+        }
+
+        var expected = nodes.Calls.Select(write => (write.Host, write.Number)).ToArray();
+        using var deadline = new CancellationTokenSource(Deadline);
+        while (!expected.All(Reports().Contains))
+        {
+            nodes.Time.Advance(Second);
+            await Task.Delay(TimeSpan.FromMilliseconds(1), deadline.Token);
+        }
+
+        Assert.Equal(keys.Select(HostFor), expected.Select(write => write.Host), StringComparer.Ordinal);
+
+        IEnumerable<(string Host, string? Number)> Reports() =>
+            nodes.Requests.SelectMany(seen => seen.Answered.Select(number => (seen.Host, (string?)number)));
+
+        async Task NextAsync(Func<FakeSpreadCluster.RecordedRequest, bool> isWanted) =>
+            await arrived.Reader.ReadAllAsync().FirstAsync(isWanted).AsTask().WaitAsync(Deadline);
+    }
+
     private static Task<HttpResponseMessage?> Answer(HttpResponseMessage? response) => Task.FromResult(response);
 
     private string HostFor(string key) => nodes.GroupOf(key) is { Length: > 0 } group ? nodes.Leaders[group] : "door";

@@ -17,7 +17,7 @@ public sealed class OverloadedClientTests
         using var handler = new FakeNodeHandler((request, _) =>
         {
             requests.Writer.TryWrite(request);
-            return Task.FromResult(requests.Reader.Count < 3 ? Overloaded() : FakeNodeHandler.Json("""{"revision":7}"""));
+            return Task.FromResult(requests.Reader.Count < 3 ? FakeNodeHandler.Overloaded() : FakeNodeHandler.Json("""{"revision":7}"""));
         });
         await using var client = handler.CreateClient("http://host1:3800,http://host2:3800");
 
@@ -54,7 +54,7 @@ public sealed class OverloadedClientTests
     {
         using var handler = new FakeNodeHandler((request, _) =>
         {
-            var answer = request.RequestUri!.Host == "host1" ? Overloaded() : FakeNodeHandler.Json("""{"revision":7}""");
+            var answer = request.RequestUri!.Host == "host1" ? FakeNodeHandler.Overloaded() : FakeNodeHandler.Json("""{"revision":7}""");
             answer.Headers.Add("Keva-Leader", "host2");
             return Task.FromResult(answer);
         });
@@ -99,35 +99,73 @@ public sealed class OverloadedClientTests
         });
         await using var client = handler.CreateClient(clock: clock, timeout: TimeSpan.FromMilliseconds(600));
         _ = client.SetAsync("first", "value");
-        await AdvanceUntilAsync(request => Header(request, "Keva-Timeout") != "200ms");
+        await AdvanceUntilAsync(clock, request => Header(request, "Keva-Timeout") != "200ms");
 
         var second = client.SetAsync("second", "value");
-        var write = await AdvanceUntilAsync(request => request.RequestUri!.AbsolutePath.EndsWith("second", StringComparison.Ordinal));
-        var report = await AdvanceUntilAsync(request => request.Method == HttpMethod.Post);
+        var write = await AdvanceUntilAsync(clock, request => request.RequestUri!.Segments[^1] == "second");
+        var report = await AdvanceUntilAsync(clock, request => request.Method == HttpMethod.Post);
 
         Assert.Equal(KevaException.NoAnswer, (await Assert.ThrowsAsync<KevaException>(() => second)).Code);
         Assert.Equal(Header(write, "Idempotency-Key"), Header(report, "Idempotency-Answered"));
+    }
 
-        async Task<HttpRequestMessage> AdvanceUntilAsync(Func<HttpRequestMessage, bool> isWanted)
+    [Fact]
+    public void One_fast_answer_shows_that_slow_writes_have_only_met_a_hung_node()
+    {
+        var clock = new ManualTime();
+        clock.Advance(TimeSpan.FromSeconds(1));
+        var writes = new SlowWrites(clock);
+        var set = new NodeRequest("set", HttpMethod.Put, "/") { NeedsIdempotencyKey = true };
+        var call = new Call(set, TimeSpan.FromSeconds(1), new IdempotencyKeySource(ClientRuntime.System));
+
+        writes.OnAttempt(call, call.FirstTimeLimit, isAnswered: false);
+        writes.OnAttempt(call, TimeSpan.Zero, isAnswered: false);
+        Assert.True(writes.AreRecent);
+
+        writes.OnAttempt(call, TimeSpan.Zero, isAnswered: true);
+        Assert.False(writes.AreRecent);
+    }
+
+    [Theory]
+    [InlineData("forbidden")]
+    [InlineData("overloaded")]
+    public async Task The_record_of_a_write_is_reported_if_only_one_of_its_attempts_may_have_acted(string refusal)
+    {
+        var clock = new ManualTime();
+        var writes = 0;
+        using var handler = new FakeNodeHandler((request, _) =>
         {
-            using var deadline = new CancellationTokenSource(Deadline);
-            HttpRequestMessage? request;
-            while (!requests.Reader.TryRead(out request) || request.Method == HttpMethod.Get || !isWanted(request))
+            requests.Writer.TryWrite(request);
+            return Task.FromResult((request.Method == HttpMethod.Put, refusal) switch
             {
-                clock.Advance(TimeSpan.FromMilliseconds(10));
-                await Task.Delay(TimeSpan.FromMilliseconds(1), deadline.Token);
-            }
+                (false, _) => FakeNodeHandler.Json("{}"),
+                _ when Interlocked.Increment(ref writes) == 1 => FakeNodeHandler.Refusal(HttpStatusCode.GatewayTimeout, "outcome_unknown"),
+                (_, "overloaded") => FakeNodeHandler.Overloaded(),
+                _ => FakeNodeHandler.Refusal(HttpStatusCode.Forbidden, refusal),
+            });
+        });
+        await using var client = handler.CreateClient(clock: clock);
 
-            return request;
-        }
+        var set = client.SetAsync("key", "value");
+        var write = await AdvanceUntilAsync(clock, request => request.Method == HttpMethod.Put);
+        var report = await AdvanceUntilAsync(clock, request => request.Method == HttpMethod.Post);
+
+        Assert.Equal("outcome_unknown", (await Assert.ThrowsAsync<KevaException>(() => set)).Code);
+        Assert.Equal(Header(write, "Idempotency-Key"), Header(report, "Idempotency-Answered"));
     }
 
     private static string Header(HttpRequestMessage request, string name) => request.Headers.NonValidated[name].ToString();
 
-    private static HttpResponseMessage Overloaded()
+    private async Task<HttpRequestMessage> AdvanceUntilAsync(ManualTime clock, Func<HttpRequestMessage, bool> isWanted)
     {
-        var refusal = FakeNodeHandler.Refusal(HttpStatusCode.TooManyRequests, "busy");
-        refusal.Content = new StringContent("""{"error":"refused","code":"busy","reason":"overloaded"}""");
-        return refusal;
+        using var deadline = new CancellationTokenSource(Deadline);
+        HttpRequestMessage? request;
+        while (!requests.Reader.TryRead(out request) || request.Method == HttpMethod.Get || !isWanted(request))
+        {
+            clock.Advance(TimeSpan.FromMilliseconds(10));
+            await Task.Delay(TimeSpan.FromMilliseconds(1), deadline.Token);
+        }
+
+        return request;
     }
 }

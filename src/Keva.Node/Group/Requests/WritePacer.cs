@@ -15,8 +15,8 @@ internal abstract class PacedWrite(long cost, TimeSpan arrived)
 
     public TimeSpan AdmittedAt { get; set; }
 
-    /// <summary>Whether no other write was in flight when this one was admitted.</summary>
-    public bool WasAlone { get; set; }
+    /// <summary>The cost of the other writes that were in flight when this one was admitted.</summary>
+    public long BytesAhead { get; set; }
 }
 
 /// <summary>
@@ -42,7 +42,7 @@ internal sealed class WritePacer(TimeSpan maxWait)
 
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(150);
 
-    private static readonly TimeSpan MemoryOfTurns = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan HalfLifeOfCounts = TimeSpan.FromSeconds(1);
 
     // Sizes with the same number of binary digits share a queue.
     private readonly SortedDictionary<int, SizeQueue> queues = [];
@@ -71,7 +71,7 @@ internal sealed class WritePacer(TimeSpan maxWait)
     {
         get
         {
-            // A lone write also waits behind the writes of other nodes, so a flood drives its share to the limit.
+            // A lone write also waits behind the writes of other nodes. Without a limit, a flood would make the interval ever longer.
             var forLone = Math.Min(LatenciesPerInterval * loneLatency.Ticks, maxWait.Ticks / 4);
             var forQuiet = Math.Min(2 * quietLatency.Ticks, maxWait.Ticks);
             return new TimeSpan(Math.Max(MinInterval.Ticks, Math.Max(forLone, forQuiet)));
@@ -131,12 +131,12 @@ internal sealed class WritePacer(TimeSpan maxWait)
     {
         finished += write.Cost;
         var latency = now - write.AdmittedAt;
-        if (write.WasAlone || latency < loneLatency)
+        if (write.BytesAhead == 0 || latency < loneLatency)
         {
             loneLatency = latency;
         }
 
-        var wasQuiet = write.WasAlone && inFlight <= MaxQuietBytes && Count == 0;
+        var wasQuiet = write.BytesAhead < MaxQuietBytes && inFlight <= MaxQuietBytes && Count == 0;
         if (wasQuiet || latency < quietLatency)
         {
             quietLatency = latency;
@@ -170,7 +170,7 @@ internal sealed class WritePacer(TimeSpan maxWait)
             // The quiet write may have waited behind another node's flood. If a larger window only makes writes slower, it must shrink.
             quietLatency /= hasQueuedInLog ? 2 : 1;
             hasQueuedInLog = false;
-            var fading = Math.Pow(2, (now - intervalBegan) / MemoryOfTurns);
+            var fading = Math.Pow(2, (now - intervalBegan) / HalfLifeOfCounts);
             served /= fading;
             abandoned /= fading;
             intervalBegan = now;
@@ -193,7 +193,7 @@ internal sealed class WritePacer(TimeSpan maxWait)
     private void Admit(PacedWrite write, TimeSpan now)
     {
         write.AdmittedAt = now;
-        write.WasAlone = inFlight == 0;
+        write.BytesAhead = inFlight;
         inFlight += write.Cost;
     }
 

@@ -400,7 +400,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
             || pending.Count >= maxPending + reserveCount;
     }
 
-    /// <summary>In a slow group, a write waits for up to three times its patience, so that it sees the window move on.</summary>
+    /// <summary>In a slow group, a write waits for up to three times its patience, so that the writes in flight can end.</summary>
     private bool HasWaitedEnough(PendingWrite write, TimeSpan waited) =>
         waited >= options.MaxWait || waited >= 3 * write.Patience.MaxWait || (waited >= write.Patience.MaxWait && waited >= pacer.Interval);
 

@@ -52,8 +52,8 @@ internal sealed class Exchange : IDisposable
         Timeout = GrpcTimeout.Parse(http.Request.Headers.GrpcTimeout.ToString());
         http.Request.Headers.GrpcTimeout = default;
 
-        // etcd's clients do not repeat a refused write, so it may wait for as long as it can still be served.
-        meter.Patience = new Patience(Timeout > TimeSpan.Zero ? Timeout / 2 : null, http.RequestAborted);
+        // etcd's clients do not repeat a refused write, so it waits long. A slow group may triple this time.
+        meter.Patience = new Patience(Timeout > TimeSpan.Zero ? Timeout / 4 : null, http.RequestAborted);
         http.Features.Set(this);
         node.Metrics?.Started();
     }

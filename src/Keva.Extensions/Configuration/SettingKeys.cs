@@ -83,8 +83,8 @@ internal sealed class SettingKeys(string prefix, bool parsesJson = false)
 
         if (former is not { IsInvalid: true })
         {
-            var result = lastValid is null ? "the application lacks the settings of this key" : "the application keeps the last valid settings of this key";
-            warn($"The value of '{section.Keys[^1]}' is not valid JSON, so {result}.");
+            var result = lastValid is null ? "lacks the" : "keeps the last valid";
+            warn($"The value of '{section.Keys[^1]}' is not valid JSON, so the application {result} settings of this key.");
         }
 
         return section with { Json = lastValid, IsInvalid = true };

@@ -1,4 +1,5 @@
 using Keva.Client;
+using Keva.Extensions.Configuration;
 using Keva.Testing;
 using Keva.Tests.Queues;
 using Microsoft.AspNetCore.Builder;
@@ -6,6 +7,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace Keva.Tests.Extensions;
 
@@ -38,6 +40,30 @@ public sealed class OutdatedDataHealthTests(InProcessNode shared) : IClassFixtur
             builder.Configuration.AddKeva(prefix);
             builder.Services.AddOptions<ShippingOptions>().BindConfiguration("Shipping").Validate(shipping => shipping.FreeFrom >= 0);
             builder.Services.Configure<ShippingOptions>("express", builder.Configuration.GetSection("Express"));
+        }
+    }
+
+    [Fact]
+    public void A_check_during_a_reload_does_not_hide_a_value_that_does_not_fit()
+    {
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection([new("FreeFrom", "50")]).Build();
+        var registrations = new ServiceCollection().Configure<ShippingOptions>(configuration);
+        using var services = registrations.BuildServiceProvider();
+        var monitor = services.GetRequiredService<IOptionsMonitor<ShippingOptions>>();
+        var check = new OptionsCheck(registrations);
+        Assert.Equal(50, monitor.CurrentValue.FreeFrom);
+
+        // The settings have changed, but the monitor has not yet dropped its value.
+        configuration["FreeFrom"] = "secret";
+        _ = FindProblems();
+        services.GetRequiredService<IOptionsMonitorCache<ShippingOptions>>().Clear();
+
+        Assert.Single(FindProblems());
+
+        IReadOnlyList<string> FindProblems()
+        {
+            using var scope = services.CreateScope();
+            return check.FindProblems(configuration, scope.ServiceProvider);
         }
     }
 

@@ -137,6 +137,18 @@ public sealed class MembershipActorTests
         Assert.Null(founding.ClaimantAt(TimeSpan.Zero));
     }
 
+    // An embedded call has no deadline for as long as its node listens.
+    [Fact]
+    public void A_node_that_has_stopped_no_longer_listens_for_a_former_cluster()
+    {
+        Start();
+        founding.IsListening = true;
+
+        Tell(PoisonPill.Instance);
+
+        Assert.False(founding.IsListening);
+    }
+
     private static ClaimReceived ClaimOf(ClusterId cluster, bool isAdmitted) =>
         new(new PeerHello("keva", cluster, new NodeId(9), "n9", "n9:3700", "n9:3800", "1.0", null), "10.0.0.9", isAdmitted);
 

@@ -7,7 +7,7 @@ internal sealed class FactOnLinuxAttribute : FactAttribute
     {
         if (!OperatingSystem.IsLinux())
         {
-            Skip = "the load generator uses epoll and /proc";
+            Skip = "this test needs Linux";
         }
     }
 }

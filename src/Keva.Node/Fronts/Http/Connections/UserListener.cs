@@ -11,6 +11,11 @@ namespace Keva.Node.Fronts.Http.Connections;
 internal sealed class UserListener(Socket socket, UserConnections connections, SocketConnectionContextFactory contexts)
     : IConnectionListener
 {
+    private const int LinuxTcpLevel = 6;
+    private const int LinuxTcpInfo = 11;
+    private const byte LinuxTcpClosed = 7;
+    private const byte LinuxTcpCloseWait = 8;
+
     // If the process has no free file descriptors, retrying at once would only waste processor time.
     private static readonly TimeSpan ErrorBackoff = TimeSpan.FromMilliseconds(100);
 
@@ -25,7 +30,15 @@ internal sealed class UserListener(Socket socket, UserConnections connections, S
         {
             try
             {
-                if (connections.Admit(await socket.AcceptAsync(cancellationToken), contexts) is { } connection)
+                // The node's waiting work comes first. Otherwise, a node that lacks processor time would take on more and more
+                // connections, and answer each of them too late.
+                await Task.Yield();
+                var accepted = await socket.AcceptAsync(cancellationToken);
+                if (IsAbandoned(accepted))
+                {
+                    accepted.Dispose();
+                }
+                else if (connections.Admit(accepted, contexts) is { } connection)
                 {
                     return connection;
                 }
@@ -62,5 +75,30 @@ internal sealed class UserListener(Socket socket, UserConnections connections, S
         unbound.Cancel();
         socket.Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    /// <summary>
+    /// Whether the client has given up while its connection waited. In an overload, most have. Their requests come before the end of the
+    /// stream, so the node would otherwise do all the work for nobody.
+    /// </summary>
+    private static bool IsAbandoned(Socket accepted)
+    {
+        if (!OperatingSystem.IsLinux())
+        {
+            return false;
+        }
+
+        try
+        {
+            // The information begins with the connection's state.
+            Span<byte> state = stackalloc byte[1];
+            accepted.GetRawSocketOption(LinuxTcpLevel, LinuxTcpInfo, state);
+            return state[0] is LinuxTcpClosed or LinuxTcpCloseWait;
+        }
+        catch (SocketException)
+        {
+            // Some sandboxes lack this option.
+            return false;
+        }
     }
 }

@@ -111,7 +111,7 @@ public sealed class LockDirectoryTests(GuardedNode node) : IClassFixture<Guarded
         for (var i = 0; i <= Waiting; i++)
         {
             var session = (await own.Sessions.CreateAsync(TimeSpan.FromHours(1))).Session;
-            await Task.WhenAll(names.Select(name => ((LockService)own.Locks).AcquireAsync(
+            await Task.WhenAll(names.Select(name => own.Services.Locks.AcquireAsync(
                 Encoding.UTF8.GetBytes(name), session, TimeSpan.Zero, staysQueued: true, [(byte)('a' + i)], CancellationToken.None)));
         }
 

@@ -228,10 +228,14 @@ internal sealed class SocketAssociation : AssociationHandle
 
         queue.Complete();
         Attachments?.OnLaneEnded(LaneId);
+        if (Volatile.Read(ref closeReason) is { } reason)
+        {
+            end = new AssociationEnd(reason, IsMalformed: false, IsReleased: ReferenceEquals(reason, ReleaseReason));
+        }
+
+        // Akka answers by releasing the association, which must not count as the reason.
         _ = NotifyEndAsync();
-        return Volatile.Read(ref closeReason) is { } reason
-            ? new AssociationEnd(reason, IsMalformed: false, IsReleased: ReferenceEquals(reason, ReleaseReason))
-            : end;
+        return end;
     }
 
     private async Task<AssociationEnd> UseConnectionAsync(bool isSuccessor)

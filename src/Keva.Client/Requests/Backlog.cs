@@ -19,6 +19,7 @@ internal sealed class Backlog(TimeSpan began)
     private Counts last;
     private Counts beforeLast;
     private TimeSpan? overloadedAt;
+    private bool hasShed;
 
     /// <summary>
     /// Whether the cluster has lately served requests, or refused them for lack of capacity. If not, the queue waits for the end of an
@@ -28,7 +29,9 @@ internal sealed class Backlog(TimeSpan began)
 
     public void OnQueued() => present.Queued++;
 
-    public void OnEmptied() => overloadedAt = null;
+    public void OnShed() => hasShed = true;
+
+    public void OnEmptied() => (overloadedAt, hasShed) = (null, false);
 
     public void OnEnded(RequestEnd end)
     {
@@ -63,7 +66,8 @@ internal sealed class Backlog(TimeSpan began)
             overloadedAt = now;
         }
 
-        return isOverloaded;
+        // The leftovers of an overload would keep the cluster busy for a whole timeout. A burst that has lost no request may finish.
+        return isOverloaded || (hasShed && now - overloadedAt < timeout);
     }
 
     /// <summary>

@@ -127,6 +127,7 @@ internal sealed class RequestLimiter(int limit, bool sheds, TimeProvider clock)
             && state.Backlog!.IsOverloaded(state.Waiters.Count, oldest.Value.Timeout, now)
             && now - oldest.Value.Began > Backlog.MaxWaitShare * oldest.Value.Timeout)
         {
+            state.Backlog.OnShed();
             EndWait(state, oldest, hasPlace: false);
         }
     }

@@ -63,12 +63,51 @@ public sealed class RequestLimiterTests
         Assert.All(Enter("other/", 8), place => Assert.True(place.IsCompleted));
     }
 
+    [Fact]
+    public async Task The_leftovers_of_an_overload_fail_within_a_third_of_the_timeout()
+    {
+        var flood = Offer(perStep: 3, steps: 1000);
+
+        Offer(perStep: 1, steps: 510);
+
+        Assert.Contains(await Task.WhenAll(flood).WaitAsync(Deadline), admission => !admission.HasPlace);
+    }
+
+    [Fact]
+    public async Task A_burst_that_has_lost_no_request_may_use_its_whole_timeout()
+    {
+        var burst = Offer(perStep: 3, steps: 400);
+
+        Offer(perStep: 0, steps: 790);
+
+        Assert.All(await Task.WhenAll(burst).WaitAsync(Deadline), admission => Assert.True(admission.HasPlace));
+    }
+
     private static Flow FlowOf(string folder) => new("get", Group: null, folder);
 
     private Task<bool>[] Enter(string folder, int count) => [.. Enumerable.Range(0, count).Select(_ => EnterAsync(folder))];
 
     private async Task<bool> EnterAsync(string folder) =>
         (await limiter.EnterAsync(FlowOf(folder), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1), default)).HasPlace;
+
+    /// <summary>In each step of 10 ms, the cluster serves one request. The timeout is 15 s.</summary>
+    private List<Task<Admission>> Offer(int perStep, int steps)
+    {
+        var timeout = TimeSpan.FromSeconds(15);
+        var requests = new List<Task<Admission>>();
+        for (var step = 0; step < steps; step++)
+        {
+            for (var made = 0; made < perStep; made++)
+            {
+                requests.Add(limiter.EnterAsync(FlowOf("a/"), timeout, timeout, CancellationToken.None).AsTask());
+            }
+
+            clock.Advance(TimeSpan.FromMilliseconds(10));
+            Leave("a/");
+        }
+
+        return requests;
+    }
 
     private void Leave(string folder, RequestEnd end = RequestEnd.Served) => limiter.Leave(FlowOf(folder), end, TimeSpan.Zero);
 }

@@ -57,8 +57,9 @@ internal sealed class Backlog(TimeSpan began)
         intervalBegan = now;
     }
 
-    /// <summary>Whether requests that have waited for their share of the timeout should fail now.</summary>
-    public bool IsOverloaded(int waiting, TimeSpan timeout, TimeSpan now)
+    /// <summary>Whether the oldest request should fail once it has waited for its share of the timeout.</summary>
+    /// <param name="oldest">When the application made that call.</param>
+    public bool IsOverloaded(int waiting, TimeSpan oldest, TimeSpan timeout, TimeSpan now)
     {
         var isOverloaded = last.HasGrown && beforeLast.HasGrown && IsTooLong(waiting, timeout);
         if (isOverloaded)
@@ -67,18 +68,19 @@ internal sealed class Backlog(TimeSpan began)
         }
 
         // The leftovers of an overload would keep the cluster busy for a whole timeout. A burst that has lost no request may finish.
-        return isOverloaded || (hasShed && now - overloadedAt < timeout);
+        return isOverloaded || (hasShed && oldest <= overloadedAt);
     }
 
     /// <summary>
     /// If not all requests can be served, the newest ones have the most time left. Otherwise the oldest one is next, so that none starves.
     /// </summary>
-    public bool ServesNewestFirst(TimeSpan timeout, TimeSpan now)
+    /// <param name="oldest">When the application made the call that has waited longest.</param>
+    public bool ServesNewestFirst(TimeSpan oldest)
     {
         var callersGiveUp = 2 * (present.Abandoned + last.Abandoned) > present.Served + last.Served;
 
-        // After an overload, new requests must not wait behind its leftovers. These have all ended one timeout later.
-        return callersGiveUp || now - overloadedAt < timeout;
+        // After an overload, new requests must not wait behind its leftovers.
+        return callersGiveUp || oldest <= overloadedAt;
     }
 
     private bool IsTooLong(int waiting, TimeSpan timeout) => waiting > last.Served * (MaxWaitShare * timeout / Interval);

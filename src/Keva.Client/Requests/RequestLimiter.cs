@@ -124,7 +124,7 @@ internal sealed class RequestLimiter(int limit, bool sheds, TimeProvider clock)
     private void ShedOldest(FlowState state, TimeSpan now)
     {
         while (state.Waiters.First is { } oldest
-            && state.Backlog!.IsOverloaded(state.Waiters.Count, oldest.Value.Timeout, now)
+            && state.Backlog!.IsOverloaded(state.Waiters.Count, oldest.Value.Began, oldest.Value.Timeout, now)
             && now - oldest.Value.Began > Backlog.MaxWaitShare * oldest.Value.Timeout)
         {
             state.Backlog.OnShed();
@@ -138,7 +138,7 @@ internal sealed class RequestLimiter(int limit, bool sheds, TimeProvider clock)
         var backlog = state.Backlog!;
         backlog.Advance(now);
         var oldest = state.Waiters.First!;
-        var isNewestNext = sheds && backlog.ServesNewestFirst(oldest.Value.Timeout, now);
+        var isNewestNext = sheds && backlog.ServesNewestFirst(oldest.Value.Began);
         var next = isNewestNext ? state.Waiters.Last! : oldest;
 
         // A request with most of its time left always goes. Its answer may show that the cluster is fast again.

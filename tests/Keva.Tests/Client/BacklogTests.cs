@@ -11,11 +11,12 @@ public sealed class BacklogTests
 
     private readonly Backlog backlog = new(TimeSpan.Zero);
     private TimeSpan now;
+    private TimeSpan oldest;
     private int waiting;
 
-    private bool IsOverloaded => backlog.IsOverloaded(waiting, Timeout, now);
+    private bool IsOverloaded => backlog.IsOverloaded(waiting, oldest, Timeout, now);
 
-    private bool ServesNewestFirst => backlog.ServesNewestFirst(Timeout, now);
+    private bool ServesNewestFirst => backlog.ServesNewestFirst(oldest);
 
     [Fact]
     public void A_queue_that_keeps_growing_is_an_overload_until_the_load_falls()
@@ -26,11 +27,11 @@ public sealed class BacklogTests
         Run(seconds: 1, queued: Capacity / 2, Capacity);
         Assert.True(!IsOverloaded && ServesNewestFirst);
 
-        Run(seconds: 12, queued: Capacity / 2, Capacity);
-        Assert.True(ServesNewestFirst);
+        backlog.OnShed();
+        Assert.True(IsOverloaded);
 
-        Run(seconds: 2, queued: Capacity / 2, Capacity);
-        Assert.False(ServesNewestFirst);
+        oldest = now;
+        Assert.False(IsOverloaded || ServesNewestFirst);
     }
 
     [Fact]

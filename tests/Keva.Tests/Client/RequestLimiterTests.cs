@@ -74,6 +74,18 @@ public sealed class RequestLimiterTests
     }
 
     [Fact]
+    public async Task Requests_that_begin_after_an_overload_may_use_their_whole_timeout()
+    {
+        Offer(perStep: 3, steps: 1000);
+        Offer(perStep: 1, steps: 250);
+
+        var later = Offer(perStep: 800, steps: 1);
+        Offer(perStep: 0, steps: 805);
+
+        Assert.All(await Task.WhenAll(later).WaitAsync(Deadline), admission => Assert.True(admission.HasPlace));
+    }
+
+    [Fact]
     public async Task A_burst_that_has_lost_no_request_may_use_its_whole_timeout()
     {
         var burst = Offer(perStep: 3, steps: 400);

@@ -7,7 +7,7 @@ namespace Keva.Client.Requests;
 internal sealed class Backlog(TimeSpan began)
 {
     /// <summary>In an overload, a request waits at most this share of its timeout.</summary>
-    public const double MaxWaitShare = 1.0 / 3;
+    public const double MaxWaitShare = 1.0 / 4;
 
     // The queue must grow by this factor in two intervals in a row.
     private const double MinGrowth = 1.1;

@@ -64,11 +64,11 @@ public sealed class RequestLimiterTests
     }
 
     [Fact]
-    public async Task The_leftovers_of_an_overload_fail_within_a_third_of_the_timeout()
+    public async Task The_leftovers_of_an_overload_fail_within_a_quarter_of_the_timeout()
     {
         var flood = Offer(perStep: 3, steps: 1000);
 
-        Offer(perStep: 1, steps: 510);
+        Offer(perStep: 1, steps: 385);
 
         Assert.Contains(await Task.WhenAll(flood).WaitAsync(Deadline), admission => !admission.HasPlace);
     }
@@ -88,9 +88,9 @@ public sealed class RequestLimiterTests
     [Fact]
     public async Task A_burst_that_has_lost_no_request_may_use_its_whole_timeout()
     {
-        var burst = Offer(perStep: 3, steps: 400);
+        var burst = Offer(perStep: 3, steps: 300);
 
-        Offer(perStep: 0, steps: 790);
+        Offer(perStep: 0, steps: 590);
 
         Assert.All(await Task.WhenAll(burst).WaitAsync(Deadline), admission => Assert.True(admission.HasPlace));
     }

@@ -242,13 +242,13 @@ public sealed class CacheOutageTests
         Assert.Fail("The cache does not come back.");
     }
 
-    // Without the test's synchronization context, each attempt of the call runs inside Advance.
-    private Task FailsByTimeoutAsync(Func<Task> call, string code = KevaException.NoAnswer) => Task.Run(() =>
+    // A cancelled attempt ends on another thread. If the clock still moved then, that thread could set a timer that never fires.
+    private Task FailsByTimeoutAsync(Func<Task> call, string code = KevaException.NoAnswer)
     {
         var failing = FailsAsync(call, code);
-        clientClock.Advance(CallTimeout);
+        clientClock.Jump(CallTimeout);
         return failing.WaitAsync(TimeSpan.FromSeconds(30));
-    });
+    }
 
     private static async Task FailsAsync(Func<Task> call, string code = KevaException.NoAnswer) =>
         Assert.Equal(code, (await Assert.ThrowsAsync<KevaException>(call)).Code);

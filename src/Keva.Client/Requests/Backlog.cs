@@ -31,7 +31,11 @@ internal sealed class Backlog(TimeSpan began)
 
     public void OnShed() => hasShed = true;
 
-    public void OnEmptied() => (overloadedAt, hasShed) = (null, false);
+    public void OnEmptied()
+    {
+        overloadedAt = null;
+        hasShed = false;
+    }
 
     public void OnEnded(RequestEnd end)
     {

@@ -1,4 +1,3 @@
-using Keva.Node.Contracts;
 using Keva.Node.Group.Requests;
 using Keva.Store;
 
@@ -14,9 +13,6 @@ public sealed record GatewayOptions(TimeSpan RequestTimeout, TimeSpan LeaderWait
 {
     /// <summary>Returns the answer to all requests while the node is in quarantine; otherwise null.</summary>
     internal Func<KevaFailure?> QuarantineFailure { get; init; } = static () => null;
-
-    /// <summary>Returns what the cluster can do. A space's own configuration does not say that.</summary>
-    internal Func<ClusterFeatures> Features { get; init; } = static () => new();
 
     /// <summary>Returns the spaces (key prefixes) whose keys are in other Raft groups. This gateway cannot read those keys.</summary>
     public Func<SpaceTable> Spaces { get; init; } = static () => SpaceTable.Empty;

@@ -10,7 +10,6 @@ using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Messages;
 using Keva.Store;
-using Keva.Store.Commands;
 
 namespace Keva.Node.Gateway;
 
@@ -142,10 +141,6 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
         {
             Answer(writes.RefuseUnproposed(Left));
         }
-
-        // Group 0's command version counts for all groups. A node checks it before it sends a command to a space (ClusterUpgrade).
-        writes.OnCommandVersion(isSpace ? CommandVersions.Latest : message.View.CommandVersion);
-        FlushIfUnsent();
     }
 
     private void OnStateDropped()
@@ -169,7 +164,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
 
     private void OnWrite(ClientWrite message)
     {
-        if ((Refusal() ?? ValidateCaughtUp() ?? ValidateCommandKind(message.Command.Kind)) is { } failure)
+        if ((Refusal() ?? ValidateCaughtUp()) is { } failure)
         {
             Answer(Sender, WriteOutcome.Failed(failure));
         }
@@ -249,17 +244,6 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
             watching!.Forward(message with { NeedsLayout = needsLayout });
         }
     }
-
-    // Before the first commit, this node does not know which kinds of log entry all members can read. During that time, a write waits
-    // instead of being refused, just as it waits for a leader.
-    private KevaFailure? ValidateCommandKind(CommandKind kind) =>
-        !isSpace && CommandVersions.Of(kind) > views.Current.CommandVersion
-        && views.Current.CommandsHeldBackBy is { Count: > 0 } old
-            ? new KevaFailure(
-                KevaError.UpgradeNeeded,
-                "not all nodes of the cluster can read this command: "
-                + $"{string.Join(", ", old)} must be started with the release of this node")
-            : null;
 
     // A node answers only after it has applied the log up to the request. If that takes seconds, a refusal serves the client better than
     // a timeout, after which the outcome of a write is unknown.

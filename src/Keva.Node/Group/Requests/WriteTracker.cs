@@ -38,10 +38,6 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     private readonly long maxPending = Math.Max(MinPendingLimit, options.MaxQueuedBytes / BytesPerWrite);
     private readonly SortedDictionary<ulong, PendingWrite> pending = [];
     private readonly List<PendingWrite> unsent = [];
-
-    // A write waits in this list until this node knows that all members can read the kind of log entry that the write needs.
-    private readonly List<PendingWrite> awaitingVersion = [];
-    private int commandVersion = CommandVersions.First;
     private Leadership leadership;
     private bool isLeader;
     private bool isClosing;
@@ -82,18 +78,17 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         }
 
         var origin = new ProposalOrigin(options.Session, ++lastSequence);
-        var command = InSupportedForm(write.Command);
+        var command = WithBriefRecord(write.Command);
         var payload = Encode(write, command, origin);
         var entry = new PendingWrite(bytes, mayWait ? bytes + BytesPerWrite : 0, write.Routing, client, now, write.Trace)
         {
-            CommandVersion = CommandVersions.Of(command.Kind),
             OnlyInTerm = write.OnlyInTerm,
             Patience = write.Patience,
         };
         Track(entry, origin, payload);
         if (pacer.Add(entry, now))
         {
-            Admit(entry);
+            unsent.Add(entry);
         }
 
         QueuedBytes += bytes;
@@ -115,27 +110,16 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         }
 
         var paced = pending.Values.Where(write => write.Place is not null);
-        var misplaced = unsent.Concat(awaitingVersion).Concat(paced)
+        var misplaced = unsent.Concat(paced)
             .Where(write => MustRedirect(write.Routing) || HasTermEnded(write.OnlyInTerm))
             .ToArray();
         foreach (var write in misplaced)
         {
-            Withhold(write);
+            unsent.Remove(write);
             answers.Add(Finish(write, NotLeader()));
         }
 
         return answers;
-    }
-
-    /// <summary>Called when all members can read this version of log commands.</summary>
-    public void OnCommandVersion(int version)
-    {
-        if (version > commandVersion)
-        {
-            commandVersion = version;
-            unsent.AddRange(awaitingVersion.Where(write => write.CommandVersion <= version));
-            awaitingVersion.RemoveAll(write => write.CommandVersion <= version);
-        }
     }
 
     /// <summary>Returns what to propose now, and for which term; null if there is nothing to propose, or no leader.</summary>
@@ -335,7 +319,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
             // write's arrival.
             if (now - write.Arrived >= options.LeaderWait)
             {
-                Withhold(write);
+                unsent.Remove(write);
                 answers.Add(Finish(write, Failed(KevaError.NoLeader, "no leader was found in time; nothing was written")));
             }
         }
@@ -358,36 +342,23 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         var answers = new List<(TClient Client, WriteOutcome Outcome)>();
         foreach (var write in pending.Values.Where(write => write.ProposedFor is null).ToArray())
         {
-            Withhold(write);
+            unsent.Remove(write);
             answers.Add(Finish(write, WriteOutcome.Failed(failure)));
         }
 
         return answers;
     }
 
-    // Normally, a write waits until all members have been upgraded to a release that can read its command. But a transaction with an
-    // idempotency key has an older and a newer form. The transaction is proposed in the older form until all members can read the newer
-    // one.
-    private ICommand InSupportedForm(ICommand command) =>
-        command is Transaction { IdempotencyKey.IsEmpty: false } transaction
-        && commandVersion >= CommandVersions.Of(CommandKind.RepeatableTransaction)
-            ? transaction with { IsKeptInBrief = true }
-            : command;
+    private static ICommand WithBriefRecord(ICommand command) =>
+        command is Transaction { IdempotencyKey.IsEmpty: false } transaction ? transaction with { IsKeptInBrief = true } : command;
 
-    private ReadOnlyMemory<byte> Encode(ClientWrite write, ICommand command, ProposalOrigin origin)
+    /// <summary>Each entry names the rules by which it is applied, because a replay must apply old entries by their old rules.</summary>
+    private static ReadOnlyMemory<byte> Encode(ClientWrite write, ICommand command, ProposalOrigin origin)
     {
         var payload = write.Encoded.IsEmpty || !ReferenceEquals(command, write.Command) ? command.Encode(origin) : write.Encoded;
         CommandCodec.WriteOrigin(payload.Span, origin);
-        if (options.Features().HasFastHash)
-        {
-            CommandCodec.UseFastHash(payload.Span);
-        }
-
-        if (options.Features().DropsRepeatsFirst)
-        {
-            CommandCodec.DropRepeatsFirst(payload.Span);
-        }
-
+        CommandCodec.UseFastHash(payload.Span);
+        CommandCodec.DropRepeatsFirst(payload.Span);
         return payload;
     }
 
@@ -409,8 +380,6 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
 
     private bool HasTermEnded(Term? onlyInTerm) => onlyInTerm is { } term && !(isLeader && leadership.Term == term);
 
-    private void Admit(PendingWrite write) => (write.CommandVersion > commandVersion ? awaitingVersion : unsent).Add(write);
-
     private void AdmitPaced(TimeSpan now)
     {
         pacer.Advance(now);
@@ -423,14 +392,8 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
             var origin = new ProposalOrigin(options.Session, ++lastSequence);
             CommandCodec.WriteOrigin(MemoryMarshal.AsMemory(write.Payload).Span, origin);
             Track(write, origin, write.Payload);
-            Admit(write);
+            unsent.Add(write);
         }
-    }
-
-    private void Withhold(PendingWrite write)
-    {
-        unsent.Remove(write);
-        awaitingVersion.Remove(write);
     }
 
     /// <summary>The proposed write has had no effect, and never will. Prepares it to be proposed again.</summary>
@@ -537,9 +500,6 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         public TClient Client { get; } = client;
 
         public Activity? Trace { get; } = trace;
-
-        /// <summary>The version of log commands that all members must be able to read before the write is proposed.</summary>
-        public required int CommandVersion { get; init; }
 
         /// <inheritdoc cref="ClientWrite.OnlyInTerm"/>
         public Term? OnlyInTerm { get; init; }

@@ -1,5 +1,4 @@
 using Keva.Node.Consensus;
-using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Routing.Forwarding;
@@ -43,7 +42,10 @@ public sealed class WriteTrackerTests
 
         var payload = Assert.Single(tracker.TakeProposals(Start)!.Value.Proposals).Payload;
         Assert.True(payload.Span.Overlaps(forwarded.Encoded.Span));
-        Assert.Equal(Set().Command.Encode(new ProposalOrigin(Session, 1)), payload.ToArray());
+        var expected = Set().Command.Encode(new ProposalOrigin(Session, 1));
+        CommandCodec.UseFastHash(expected);
+        CommandCodec.DropRepeatsFirst(expected);
+        Assert.Equal(expected, payload.ToArray());
     }
 
     [Fact]
@@ -52,7 +54,6 @@ public sealed class WriteTrackerTests
         var roomy = new WriteTracker<string>(new GatewayOptions(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(3), 64 << 20, Session));
         roomy.OnLeadership(new Leadership(new Term(1), Leader), true);
         Array.ForEach(["first", "second"], client => roomy.Add(Set(size: 1 << 20), client, Start));
-        roomy.OnCommandVersion(CommandVersions.Latest);
         roomy.Add(new ClientWrite(Transaction.Of(TransactionStep.Touch("k"u8.ToArray(), 1000)), WriteRouting.Forward), "renewal", Start);
 
         var early = roomy.TakeProposals(Start)!.Value.Proposals.Select(proposal => proposal.Id.Sequence).ToArray();
@@ -90,25 +91,6 @@ public sealed class WriteTrackerTests
 
         Assert.Equal([Id(1), Id(2)], tracker.TakeProposals(Start)!.Value.Proposals.Select(proposal => proposal.Id));
         Assert.Null(tracker.TakeProposals(Start));
-    }
-
-    [Fact]
-    public void A_command_is_not_proposed_until_the_command_version_allows_it()
-    {
-        Lead(Leader, 1);
-        tracker.Add(new ClientWrite(new Transaction([], [TransactionStep.Get("k"u8.ToArray())], []), WriteRouting.Forward), "alice", Start);
-        tracker.Add(Set(), "bob", Start);
-        tracker.Add(
-            new ClientWrite(new Transaction([], [TransactionStep.Touch("k"u8.ToArray(), 5)], []), WriteRouting.Forward), "carol", Start);
-        Assert.Equal([Id(2)], tracker.TakeProposals(Start)!.Value.Proposals.Select(proposal => proposal.Id));
-
-        tracker.OnCommandVersion(CommandVersions.Of(CommandKind.Transaction));
-
-        Assert.Equal([Id(1)], tracker.TakeProposals(Start)!.Value.Proposals.Select(proposal => proposal.Id));
-
-        tracker.OnCommandVersion(CommandVersions.Latest);
-
-        Assert.Equal([Id(3)], tracker.TakeProposals(Start)!.Value.Proposals.Select(proposal => proposal.Id));
     }
 
     [Fact]
@@ -322,39 +304,18 @@ public sealed class WriteTrackerTests
         Assert.Equal("proposed", Assert.Single(tracker.OnStateReplaced(At(600, 2))).Client);
     }
 
-    [Theory]
-    [InlineData(13, false)]
-    [InlineData(14, true)]
-    public void Own_and_forwarded_writes_get_the_fast_hash_only_once_the_cluster_has_its_version(int version, bool expected)
+    [Fact]
+    public void Own_and_forwarded_writes_get_the_fast_hash_and_drop_repeated_versions_first()
     {
-        var options = new GatewayOptions(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(3), 1000, Session);
-        var ofSpace = new WriteTracker<string>(options with { Features = () => new ClusterFeatures(version) });
-        ofSpace.OnCommandVersion(CommandVersions.Latest);
-        ofSpace.OnLeadership(new Leadership(new Term(1), Leader), isSelf: true);
+        Lead(Leader, 1, self: true);
 
-        ofSpace.Add(Set(), "own", Start);
-        ofSpace.Add((ClientWrite)SpaceRequests.Decode(SpaceRequests.Encode(Set()))!, "forwarded", Start);
+        tracker.Add(Set(), "own", Start);
+        tracker.Add((ClientWrite)SpaceRequests.Decode(SpaceRequests.Encode(Set()))!, "forwarded", Start);
 
         Assert.Equal(
-            [expected, expected],
-            ofSpace.TakeProposals(Start)!.Value.Proposals.Select(
-                proposal => CommandCodec.TryReadEnvelope(proposal.Payload, out var envelope) && envelope.UsesFastHash));
-    }
-
-    [Theory]
-    [InlineData(15, false)]
-    [InlineData(16, true)]
-    public void A_write_drops_repeated_versions_first_only_once_the_cluster_has_its_version(int version, bool expected)
-    {
-        var options = new GatewayOptions(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(3), 1000, Session);
-        var writes = new WriteTracker<string>(options with { Features = () => new ClusterFeatures(version) });
-        writes.OnLeadership(new Leadership(new Term(1), Leader), isSelf: true);
-
-        writes.Add(Set(), "own", Start);
-
-        var proposal = Assert.Single(writes.TakeProposals(Start)!.Value.Proposals);
-        Assert.True(CommandCodec.TryReadEnvelope(proposal.Payload, out var envelope));
-        Assert.Equal((true, expected), (envelope.UsesFastHash, envelope.DropsRepeatsFirst));
+            [true, true],
+            tracker.TakeProposals(Start)!.Value.Proposals.Select(proposal =>
+                CommandCodec.TryReadEnvelope(proposal.Payload, out var envelope) && envelope.UsesFastHash && envelope.DropsRepeatsFirst));
     }
 
     [Theory]

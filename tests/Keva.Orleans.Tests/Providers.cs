@@ -12,9 +12,9 @@ public sealed class Providers : IAsyncLifetime
 
     internal KevaTestNode Node { get; private set; } = null!;
 
-    public async Task InitializeAsync() => Node = await KevaTestNode.StartAsync();
+    public async ValueTask InitializeAsync() => Node = await KevaTestNode.StartAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         hosts.ForEach(host => host.Dispose());
         await Node.DisposeAsync();

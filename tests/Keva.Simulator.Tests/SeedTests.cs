@@ -2,7 +2,6 @@ using Keva.Simulator.Plans;
 using Keva.Simulator.Runs;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
-using Xunit.Abstractions;
 
 namespace Keva.Simulator.Tests;
 

@@ -4,7 +4,6 @@ using Keva.Cluster.Tests.Harness;
 using Keva.Journal.Directories;
 using Keva.Node.Configuration;
 using Keva.Raft;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Backups;
 

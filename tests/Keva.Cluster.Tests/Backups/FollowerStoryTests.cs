@@ -1,5 +1,4 @@
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 using static Keva.Cluster.Tests.Backups.ChangeSteps;
 
 namespace Keva.Cluster.Tests.Backups;

@@ -1,6 +1,5 @@
 using System.Net;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 using static Keva.Cluster.Tests.Backups.ChangeSteps;
 
 namespace Keva.Cluster.Tests.Backups;

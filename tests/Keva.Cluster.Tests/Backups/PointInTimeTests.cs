@@ -1,7 +1,6 @@
 using System.Globalization;
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 using static Keva.Cluster.Tests.Backups.ChangeSteps;
 
 namespace Keva.Cluster.Tests.Backups;

@@ -3,7 +3,6 @@ using System.Net;
 using System.Text;
 using System.Text.RegularExpressions;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 using static Keva.Cluster.Tests.Backups.ChangeSteps;
 
 namespace Keva.Cluster.Tests.Backups;

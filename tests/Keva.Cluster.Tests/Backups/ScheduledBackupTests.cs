@@ -1,7 +1,6 @@
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
 using Keva.Node.Copies;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Backups;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using Keva.Cluster.Tests.Etcd;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Backups;
 

@@ -3,7 +3,6 @@ using System.Net;
 using System.Text;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Verification;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Backups;
 

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Text;
 using Keva.Cluster.Tests.Harness;
 using Keva.Node.Copies;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Capacity;
 

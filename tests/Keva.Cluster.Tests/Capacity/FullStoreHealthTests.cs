@@ -3,7 +3,6 @@ using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Capacity;
 

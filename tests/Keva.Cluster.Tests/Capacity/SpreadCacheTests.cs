@@ -1,6 +1,5 @@
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Repairs;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Capacity;
 

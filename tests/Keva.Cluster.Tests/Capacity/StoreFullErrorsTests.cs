@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Capacity;
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Keva.Benchmarks.Hosts;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Clients;
 

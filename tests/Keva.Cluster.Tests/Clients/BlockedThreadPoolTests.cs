@@ -5,7 +5,6 @@ using Keva.Cluster.Tests.Harness;
 using Keva.DistributedLock;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Clients;
 

@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Globalization;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Clients;
 

@@ -2,7 +2,6 @@ using System.Net;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Clients;
 

@@ -1,6 +1,5 @@
 using Keva.Cluster.Tests.Backups;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

@@ -1,25 +1,26 @@
 using System.Globalization;
 using Keva.Cluster.Tests.Harness;
 using Keva.Tests.Node.Platform.Telemetry;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.CommandLine;
 
 /// <summary><c>keva dev</c>, as a new user runs it after cloning the repository.</summary>
-public sealed class DevCommandTests(ITestOutputHelper output) : IAsyncLifetime, IDisposable
+public sealed class DevCommandTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private static readonly TimeSpan StartLimit = TimeLimit.OfSeconds(10);
 
     private readonly TemporaryDirectory directory = new();
     private readonly int basePort = FreePorts.NextRange(3);
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    /// <summary>The nodes outlive a killed <c>keva dev</c> for a moment, and still write into the directory that Dispose deletes.</summary>
-    public Task DisposeAsync() => Eventually.BecomesTrueAsync(
-        () => !OperatingSystem.IsLinux() || !Directory.EnumerateDirectories("/proc").Any(UsesDirectory), "the nodes have ended");
-
-    public void Dispose() => directory.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        using (directory)
+        {
+            // The nodes outlive a killed 'keva dev' for a moment, and still write into the directory.
+            await Eventually.BecomesTrueAsync(
+                () => !OperatingSystem.IsLinux() || !Directory.EnumerateDirectories("/proc").Any(UsesDirectory), "the nodes have ended");
+        }
+    }
 
     [Fact]
     [Trait(Tier.Name, Tier.Timed)]

@@ -2,7 +2,6 @@ using System.CommandLine;
 using Keva.Cli;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

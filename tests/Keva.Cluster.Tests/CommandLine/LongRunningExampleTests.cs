@@ -1,7 +1,6 @@
 using Keva.Cli;
 using Keva.Cli.Commands.Shell;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

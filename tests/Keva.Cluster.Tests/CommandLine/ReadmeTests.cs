@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using Keva.Benchmarks.Hosts;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

@@ -12,7 +12,6 @@ using Ceen.Httpd;
 using Keva.Cluster.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Coordination;
 

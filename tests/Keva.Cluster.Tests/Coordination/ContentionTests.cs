@@ -4,7 +4,6 @@ using System.Net;
 using Keva.Client;
 using Keva.Cluster.Tests.Application;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Coordination;
 
@@ -20,9 +19,9 @@ public sealed class ContentionTests(ITestOutputHelper output) : IAsyncLifetime
 
     private string Addresses => string.Join(',', cluster.Nodes.Select(node => node.Url));
 
-    public async Task InitializeAsync() => cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
+    public async ValueTask InitializeAsync() => cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(started.Select(instance => instance.DisposeAsync().AsTask()));
         await cluster.DisposeAsync();

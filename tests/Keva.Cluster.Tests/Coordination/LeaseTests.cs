@@ -5,7 +5,6 @@ using Keva.Cluster.Tests.Harness;
 using Keva.Coordination;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Coordination;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Keva.Cluster.Tests.Application;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Coordination;
 

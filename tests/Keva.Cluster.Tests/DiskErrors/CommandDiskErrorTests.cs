@@ -1,7 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Repairs;
-using Xunit.Abstractions;
 using static Keva.Cluster.Tests.DiskErrors.DiskSteps;
 
 namespace Keva.Cluster.Tests.DiskErrors;

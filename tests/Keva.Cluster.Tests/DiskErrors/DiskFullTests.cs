@@ -4,7 +4,6 @@ using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Order;
 using Keva.Tests.Node.Platform.Telemetry;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.DiskErrors;
 

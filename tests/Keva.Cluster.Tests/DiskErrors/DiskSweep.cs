@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.DiskErrors;
 

@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using Keva.Cluster.Tests.Backups;
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 using static Keva.Cluster.Tests.DiskErrors.DiskSteps;
 
 namespace Keva.Cluster.Tests.DiskErrors;

@@ -2,7 +2,6 @@ using System.Text;
 using Grpc.Core;
 using Keva.Cluster.Tests.Harness;
 using V3Electionpb;
-using Xunit.Abstractions;
 using static Keva.Cluster.Tests.Etcd.EtcdConnection;
 
 namespace Keva.Cluster.Tests.Etcd;

@@ -1,6 +1,5 @@
 using Grpc.Core;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 using static Keva.Cluster.Tests.Etcd.EtcdConnection;
 
 namespace Keva.Cluster.Tests.Etcd;

@@ -4,7 +4,6 @@ using Etcdserverpb;
 using Google.Protobuf;
 using Grpc.Core;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 using static Keva.Cluster.Tests.Etcd.EtcdConnection;
 
 namespace Keva.Cluster.Tests.Etcd;

@@ -5,7 +5,6 @@ using Etcdserverpb;
 using Grpc.Core;
 using Keva.Cluster.Tests.Harness;
 using Keva.Linearizability;
-using Xunit.Abstractions;
 using static Keva.Cluster.Tests.Etcd.EtcdConnection;
 
 namespace Keva.Cluster.Tests.Etcd;

@@ -1,5 +1,5 @@
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
+using Xunit.Sdk;
 
 namespace Keva.Cluster.Tests.Etcd;
 
@@ -8,7 +8,7 @@ public sealed class EtcdNode(IMessageSink sink) : IAsyncLifetime
 {
     internal ClusterUnderTest Cluster { get; private set; } = null!;
 
-    public async Task InitializeAsync() => Cluster = await EtcdConnection.StartClusterAsync(new SinkOutput(sink), size: 1);
+    public async ValueTask InitializeAsync() => Cluster = await EtcdConnection.StartClusterAsync(new SinkOutput(sink), size: 1);
 
-    public async Task DisposeAsync() => await Cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await Cluster.DisposeAsync();
 }

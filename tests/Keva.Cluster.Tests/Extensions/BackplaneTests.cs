@@ -1,7 +1,6 @@
 using Keva.Cluster.Tests.Harness;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
-using Xunit.Abstractions;
 using ZiggyCreatures.Caching.Fusion;
 
 namespace Keva.Cluster.Tests.Extensions;

@@ -2,7 +2,7 @@ using System.Globalization;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Microsoft.AspNetCore.DataProtection;
-using Xunit.Abstractions;
+using Xunit.Sdk;
 
 namespace Keva.Cluster.Tests.Extensions;
 
@@ -74,9 +74,9 @@ public sealed class ExtensionsTests(ExtensionsTests.Fixture fixture) : IClassFix
     {
         internal ClusterUnderTest Cluster { get; private set; } = null!;
 
-        public async Task InitializeAsync() => Cluster = await ClusterUnderTest.StartAsync(new SinkOutput(sink));
+        public async ValueTask InitializeAsync() => Cluster = await ClusterUnderTest.StartAsync(new SinkOutput(sink));
 
-        public async Task DisposeAsync() => await Cluster.DisposeAsync();
+        public async ValueTask DisposeAsync() => await Cluster.DisposeAsync();
     }
 
     private sealed record Weather(string City, int Degrees);

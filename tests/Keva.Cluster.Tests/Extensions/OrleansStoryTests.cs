@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.Json;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Extensions;
 
@@ -18,7 +17,7 @@ public sealed class OrleansStoryTests(ITestOutputHelper output) : IAsyncLifetime
     private readonly ClusterUnderTest cluster = new(output);
     private readonly List<KevaProcess> processes = [];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await cluster.UseTlsAsync();
         cluster.StartAll();
@@ -26,7 +25,7 @@ public sealed class OrleansStoryTests(ITestOutputHelper output) : IAsyncLifetime
         await cluster.Nodes[0].DoAsync("spread", "--parts", "3", "--force", "--yes");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var process in processes)
         {

@@ -5,7 +5,6 @@ using Keva.Cluster.Tests.Harness;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Extensions;
 

@@ -6,7 +6,6 @@ using Keva.Cluster.Tests.Harness;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.ServiceDiscovery;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Extensions;
 
@@ -21,7 +20,7 @@ public sealed class ServiceDiscoveryStoryTests(ITestOutputHelper output) : IAsyn
     private ServiceProvider caller = null!;
     private int calls;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         cluster = await ClusterUnderTest.StartAsync(output);
         caller = new ServiceCollection().AddSingleton<IConfiguration>(new ConfigurationBuilder().Build())
@@ -31,7 +30,7 @@ public sealed class ServiceDiscoveryStoryTests(ITestOutputHelper output) : IAsyn
             .BuildServiceProvider();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var instance in instances)
         {

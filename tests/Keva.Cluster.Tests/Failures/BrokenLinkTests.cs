@@ -4,7 +4,6 @@ using Keva.Benchmarks.Hosts;
 using Keva.Client;
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Failures;
 
@@ -19,7 +18,7 @@ public sealed class BrokenLinkTests(ITestOutputHelper output) : IAsyncLifetime
     private NodeUnderTest guest = null!;
     private NodeUnderTest leader = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await cluster.UseTlsAsync();
         cluster.StartAll();
@@ -31,7 +30,7 @@ public sealed class BrokenLinkTests(ITestOutputHelper output) : IAsyncLifetime
         leader = await SpaceLeaderAsync();
     }
 
-    public async Task DisposeAsync() => await cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await cluster.DisposeAsync();
 
     [FactOnHosts]
     public Task A_narrow_link_fails_no_request_and_no_watch() =>

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Failures;
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Keva.Benchmarks.Hosts;
 using Keva.Benchmarks.Servers;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Failures;
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Failures;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Failures;
 

@@ -1,6 +1,5 @@
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Failures;
 

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Gossip;
 

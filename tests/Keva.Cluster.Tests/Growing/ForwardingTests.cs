@@ -2,7 +2,6 @@ using System.Net;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Microsoft.Extensions.Configuration;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Growing;
 

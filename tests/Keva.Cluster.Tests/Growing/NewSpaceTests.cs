@@ -1,6 +1,5 @@
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Order;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Growing;
 

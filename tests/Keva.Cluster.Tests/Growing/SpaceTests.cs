@@ -4,7 +4,6 @@ using System.Net;
 using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Harness.History;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Growing;
 

@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using System.Text.Json;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Growing;
 

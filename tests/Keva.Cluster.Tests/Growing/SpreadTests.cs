@@ -6,7 +6,6 @@ using Keva.Cli.Commands.Spreading;
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Harness.History;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Growing;
 

@@ -4,7 +4,6 @@ using System.Text.Json;
 using Keva.Benchmarks.Hosts;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Growing;
 

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using Keva.Benchmarks.Hosts;
 using Keva.Cluster.Tests.Harness.Network;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Harness;
 

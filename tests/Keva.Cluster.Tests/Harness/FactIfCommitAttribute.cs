@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 
 namespace Keva.Cluster.Tests.Harness;
 
@@ -6,7 +7,8 @@ namespace Keva.Cluster.Tests.Harness;
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class FactIfCommitAttribute : FactAttribute
 {
-    public FactIfCommitAttribute(string commit)
+    public FactIfCommitAttribute(string commit, [CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line)
     {
         try
         {

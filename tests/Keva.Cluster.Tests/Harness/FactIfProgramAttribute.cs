@@ -1,10 +1,13 @@
+using System.Runtime.CompilerServices;
+
 namespace Keva.Cluster.Tests.Harness;
 
 /// <summary>A test that needs a system program. It is reported as skipped if the program is missing.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class FactIfProgramAttribute : FactAttribute
 {
-    public FactIfProgramAttribute(string program)
+    public FactIfProgramAttribute(string program, [CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line)
     {
         if (!IsInstalled(program))
         {

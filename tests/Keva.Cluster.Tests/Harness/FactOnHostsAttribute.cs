@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Keva.Benchmarks;
 using Keva.Benchmarks.Hosts;
 
@@ -9,7 +10,8 @@ internal sealed class FactOnHostsAttribute : FactAttribute
 {
     private static readonly Lazy<string?> Obstacle = new(FindObstacle);
 
-    public FactOnHostsAttribute() => Skip = Obstacle.Value;
+    public FactOnHostsAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line) => Skip = Obstacle.Value;
 
     private static string? FindObstacle()
     {

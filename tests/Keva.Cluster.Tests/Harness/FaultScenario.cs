@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Keva.Cluster.Tests.Harness.History;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Harness;
 

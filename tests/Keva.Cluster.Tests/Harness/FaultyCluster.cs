@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Keva.Cluster.Tests.Harness;
 
 /// <summary>A cluster in which everything can go wrong for one node, <see cref="Victim"/>: its process, disk, network and clock.</summary>

@@ -1,4 +1,4 @@
-using Xunit.Abstractions;
+using Xunit.Sdk;
 
 namespace Keva.Cluster.Tests.Harness;
 
@@ -10,9 +10,9 @@ public abstract class SharedClusterFixture(IMessageSink sink, int size) : IAsync
     /// <summary>The addresses of all nodes, in the format that clients accept.</summary>
     internal string Addresses => ClientSide.AddressesOf(Cluster.Nodes);
 
-    public virtual async Task InitializeAsync() => Cluster = await SharedClusters.BorrowAsync(new SinkOutput(sink), size);
+    public virtual async ValueTask InitializeAsync() => Cluster = await SharedClusters.BorrowAsync(new SinkOutput(sink), size);
 
-    public virtual async Task DisposeAsync() => await Cluster.DisposeAsync();
+    public virtual async ValueTask DisposeAsync() => await Cluster.DisposeAsync();
 }
 
 public sealed class ThreeSharedNodes(IMessageSink sink) : SharedClusterFixture(sink, size: 3);

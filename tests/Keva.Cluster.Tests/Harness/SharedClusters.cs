@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Harness;
 
@@ -7,7 +6,7 @@ namespace Keva.Cluster.Tests.Harness;
 /// Healthy clusters with the default settings, for tests that harm no node. One test has a cluster at a time, and finds it without keys.
 /// Revisions, metrics and logs continue from the test before.
 /// </summary>
-internal static class SharedClusters
+internal sealed class SharedClusters : IAsyncDisposable
 {
     private static readonly ConcurrentDictionary<int, ConcurrentQueue<ClusterUnderTest>> IdleBySize = [];
 
@@ -32,8 +31,8 @@ internal static class SharedClusters
         return cluster;
     }
 
-    /// <summary>Called after the last test.</summary>
-    public static async Task StopAllAsync()
+    /// <summary>Stops all clusters. This class is a fixture of the assembly, so xunit disposes it after the last test.</summary>
+    public async ValueTask DisposeAsync()
     {
         foreach (var cluster in IdleBySize.Values.SelectMany(idle => idle))
         {

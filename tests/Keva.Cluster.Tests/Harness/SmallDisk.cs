@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 
 namespace Keva.Cluster.Tests.Harness;
 
@@ -153,7 +154,10 @@ internal sealed class FactIfMayMountAttribute : FactAttribute
     private static readonly Lazy<bool> MayStall = new(() => SmallDisk.IsPossible(canStall: true));
 
     /// <param name="canStall">Whether the test needs a disk that can stall.</param>
-    public FactIfMayMountAttribute(bool canStall = false)
+    /// <param name="file">Set by the compiler.</param>
+    /// <param name="line">Set by the compiler.</param>
+    public FactIfMayMountAttribute(bool canStall = false, [CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line)
     {
         if (!(canStall ? MayStall : MayMount).Value)
         {

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Members;
 

@@ -1,6 +1,5 @@
 using System.Net;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Members;
 

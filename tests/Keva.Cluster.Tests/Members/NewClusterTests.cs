@@ -4,7 +4,6 @@ using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Order;
 using Keva.Store.Commands;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Members;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
+using Xunit.Sdk;
 
 namespace Keva.Cluster.Tests.Monitoring;
 
@@ -186,10 +186,10 @@ public sealed class AdviceTests(AdviceTests.Clusters clusters, ITestOutputHelper
     {
         internal FaultyCluster[] All { get; private set; } = [];
 
-        public async Task InitializeAsync() =>
+        public async ValueTask InitializeAsync() =>
             All = await Task.WhenAll(new[] { 3, 5 }.Select(size => FaultyCluster.StartAsync(new SinkOutput(sink), size)));
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
             foreach (var faulty in All)
             {

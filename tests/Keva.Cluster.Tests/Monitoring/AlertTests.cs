@@ -3,7 +3,6 @@ using System.Text.Json;
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
 using Keva.Tests.Node.Platform.Telemetry;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Monitoring;
 

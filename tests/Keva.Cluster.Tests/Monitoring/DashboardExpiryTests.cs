@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Harness.Browser;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Monitoring;
 

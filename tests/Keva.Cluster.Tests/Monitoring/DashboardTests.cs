@@ -5,7 +5,6 @@ using System.Text;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Harness.Browser;
 using Microsoft.Playwright;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Monitoring;
 

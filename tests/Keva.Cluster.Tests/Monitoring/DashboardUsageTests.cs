@@ -1,7 +1,6 @@
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Harness.Browser;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Monitoring;
 

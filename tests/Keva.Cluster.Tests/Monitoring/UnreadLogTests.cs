@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.DiskErrors;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Monitoring;
 

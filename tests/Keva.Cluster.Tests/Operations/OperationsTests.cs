@@ -4,7 +4,6 @@ using Keva.Cluster.Tests.DiskErrors;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Members;
 using Keva.Cluster.Tests.Repairs;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Operations;
 

@@ -3,7 +3,6 @@ using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Repairs;
 using Keva.Node.Copies;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Order;
 

@@ -4,7 +4,6 @@ using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
 using Microsoft.Extensions.Configuration;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Order;
 

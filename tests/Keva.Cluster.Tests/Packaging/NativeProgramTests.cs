@@ -1,7 +1,7 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Packaging;
 
@@ -117,7 +117,8 @@ public sealed class NativeProgramTests(ITestOutputHelper output) : IDisposable
     [AttributeUsage(AttributeTargets.Method)]
     private sealed class FactIfNativeAttribute : FactAttribute
     {
-        public FactIfNativeAttribute()
+        public FactIfNativeAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+            : base(file, line)
         {
             if (KevaProcess.NativePath is null)
             {

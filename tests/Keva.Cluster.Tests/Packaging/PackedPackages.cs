@@ -18,7 +18,7 @@ public sealed class PackedPackages : IAsyncLifetime, ICollectionFixture<PackedPa
     public string OnlySource =>
         $"<configuration><packageSources><clear /><add key='packed' value='{Directory}' /></packageSources></configuration>";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         if (OperatingSystem.IsLinux())
         {
@@ -26,9 +26,9 @@ public sealed class PackedPackages : IAsyncLifetime, ICollectionFixture<PackedPa
         }
     }
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         directory.Dispose();
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 }

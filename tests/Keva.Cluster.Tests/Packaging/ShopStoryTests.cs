@@ -3,13 +3,12 @@ using System.Globalization;
 using Keva.Client;
 using Keva.Cluster.Tests.Backups;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Packaging;
 
 /// <summary>Two trimmed instances of samples/Shop, with TLS and their own token, live through what can happen to an application.</summary>
 [Collection(PackedPackages.Name)]
-public sealed class ShopStoryTests(PackedPackages packed, ITestOutputHelper output) : IAsyncLifetime
+public sealed class ShopStoryTests(PackedPackages packed, ITestOutputHelper output) : IAsyncDisposable
 {
     private static readonly TimeSpan TruthTime = TimeLimit.OfSeconds(15);
 
@@ -21,9 +20,7 @@ public sealed class ShopStoryTests(PackedPackages packed, ITestOutputHelper outp
 
     private string TokenFile => directory.Sub("shop.token");
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var (process, url) in shops)
         {

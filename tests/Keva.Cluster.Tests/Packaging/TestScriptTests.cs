@@ -34,16 +34,16 @@ public sealed class TestScriptTests : IAsyncLifetime
 
     private readonly TemporaryDirectory directory = new();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await File.WriteAllTextAsync(directory.Sub("dotnet"), StandIn);
         await RunAsync(Preparation);
     }
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         directory.Dispose();
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
     [FactOnLinux]

@@ -2,7 +2,6 @@ using System.Globalization;
 using Keva.Benchmarks.Hosts;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.PartialFailures;
 
@@ -11,7 +10,7 @@ namespace Keva.Cluster.Tests.PartialFailures;
 /// </summary>
 [Collection(nameof(WholeMachine))]
 [Trait(Tier.Name, Tier.Timed)]
-public sealed class PartialFailureTests(ITestOutputHelper output) : IAsyncLifetime
+public sealed class PartialFailureTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private const double DetourSeconds = 5;
     private const double NewLeaderSeconds = 10;
@@ -26,9 +25,7 @@ public sealed class PartialFailureTests(ITestOutputHelper output) : IAsyncLifeti
 
     private HostNetwork Hosts => Cluster.Hosts;
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public Task DisposeAsync() => story.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => story.DisposeAsync();
 
     [FactOnHosts]
     public Task All_nodes_serve_after_a_firewall_has_restarted_and_beside_a_narrow_link() => story.RunAsync(async () =>

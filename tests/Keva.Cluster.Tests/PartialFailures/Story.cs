@@ -5,7 +5,6 @@ using Keva.Benchmarks.Servers;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Order;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.PartialFailures;
 

@@ -8,7 +8,6 @@ using Keva.Node.Gateway;
 using Keva.Tests.Node.Platform.Telemetry;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Promises;
 

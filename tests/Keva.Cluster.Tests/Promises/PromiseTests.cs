@@ -1,6 +1,5 @@
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Promises.Fronts;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Promises;
 

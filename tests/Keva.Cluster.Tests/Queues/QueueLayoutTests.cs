@@ -2,7 +2,6 @@ using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Xunit.Abstractions;
 using static Keva.Cluster.Tests.Queues.QueueSteps;
 
 namespace Keva.Cluster.Tests.Queues;

@@ -1,6 +1,6 @@
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
+using Xunit.Sdk;
 
 namespace Keva.Cluster.Tests.Queues;
 
@@ -11,13 +11,13 @@ public sealed class QueueNode(IMessageSink sink) : SharedClusterFixture(sink, si
 
     internal KevaClient Client { get; private set; } = null!;
 
-    public override async Task InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
         await base.InitializeAsync();
         Client = new KevaClient(Node.Url);
     }
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await Client.DisposeAsync();
         await base.DisposeAsync();

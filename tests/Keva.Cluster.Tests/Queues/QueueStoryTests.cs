@@ -1,7 +1,6 @@
 using Keva.Client;
 using Keva.Cluster.Tests.Application;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Queues;
 
@@ -17,13 +16,13 @@ public sealed class QueueStoryTests(ITestOutputHelper output) : IAsyncLifetime
 
     private string Addresses => string.Join(',', cluster.Nodes.Select(node => node.Url));
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         keva = new KevaClient(new KevaClientOptions { Addresses = Addresses, Timeout = Eventually.Deadline });
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var worker in workers)
         {

@@ -5,7 +5,6 @@ using Keva.Cluster.Tests.Queues;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Released;
 

@@ -2,7 +2,6 @@ using Keva.Benchmarks;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Keva.Store.Commands;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Released;
 

@@ -5,7 +5,6 @@ using Keva.Cluster.Tests.Backups;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Harness.History;
 using Keva.Linearizability;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Released;
 

@@ -2,7 +2,6 @@ using Keva.Client;
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
 using Keva.Tests.Node.Platform.Telemetry;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Released;
 

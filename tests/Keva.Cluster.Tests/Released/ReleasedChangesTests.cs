@@ -5,7 +5,6 @@ using Keva.Cluster.Tests.Backups;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Transactions;
 using Keva.Node.Copies;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Released;
 

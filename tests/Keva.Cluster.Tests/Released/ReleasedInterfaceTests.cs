@@ -1,7 +1,6 @@
 using Keva.Cluster.Tests.Backups;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released.Lists;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Released;
 

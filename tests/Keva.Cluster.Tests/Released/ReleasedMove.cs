@@ -5,7 +5,6 @@ using Etcdserverpb;
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Etcd;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Released;
 

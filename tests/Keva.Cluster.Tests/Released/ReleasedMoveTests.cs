@@ -3,7 +3,6 @@ using Etcdserverpb;
 using Grpc.Core;
 using Keva.Cluster.Tests.Etcd;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Released;
 

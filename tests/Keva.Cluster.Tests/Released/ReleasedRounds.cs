@@ -4,7 +4,6 @@ using Keva.Client;
 using Keva.Cluster.Tests.Etcd;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Transactions;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Released;
 

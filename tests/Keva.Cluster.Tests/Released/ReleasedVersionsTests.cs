@@ -1,7 +1,6 @@
 using Keva.Client;
 using Keva.Cluster.Tests.Backups;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Released;
 

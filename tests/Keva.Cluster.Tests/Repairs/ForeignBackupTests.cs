@@ -1,6 +1,5 @@
 using Keva.Cluster.Tests.Harness;
 using Keva.Node.Copies;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Repairs;
 

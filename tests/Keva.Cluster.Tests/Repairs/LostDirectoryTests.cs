@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text;
 using Keva.Benchmarks.Servers;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Repairs;
 

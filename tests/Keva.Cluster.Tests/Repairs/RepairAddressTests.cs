@@ -1,6 +1,5 @@
 using Keva.Cluster.Tests.CommandLine;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Repairs;
 

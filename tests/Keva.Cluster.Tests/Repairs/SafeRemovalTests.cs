@@ -1,7 +1,6 @@
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
 using Keva.Store.Commands;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Repairs;
 

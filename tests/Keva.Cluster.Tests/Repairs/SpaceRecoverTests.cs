@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
 using Keva.Node.Copies;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Repairs;
 

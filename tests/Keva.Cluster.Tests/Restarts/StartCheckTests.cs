@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Keva.Cli;
 using Keva.Cli.Commands.Restarts;
 using Keva.Cluster.Tests.Harness;
@@ -116,7 +117,8 @@ public sealed class StartCheckTests : IDisposable
     [AttributeUsage(AttributeTargets.Method)]
     private sealed class FactAsRootAttribute : FactAttribute
     {
-        public FactAsRootAttribute()
+        public FactAsRootAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+            : base(file, line)
         {
             if (!OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess)
             {

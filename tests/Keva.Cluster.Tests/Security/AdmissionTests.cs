@@ -2,14 +2,13 @@ using System.Net;
 using Keva.Benchmarks.Hosts;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Security;
 
 /// <summary>
 /// Shows who can use a cluster from another machine. These tests need their own processes, on hosts whose addresses are not loopback.
 /// </summary>
-public sealed class AdmissionTests(ITestOutputHelper output) : IAsyncLifetime
+public sealed class AdmissionTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private const string GossipKey = "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=";
 
@@ -19,9 +18,7 @@ public sealed class AdmissionTests(ITestOutputHelper output) : IAsyncLifetime
     private readonly HostNetwork network = new(HostNetwork.RemotePrefix);
     private readonly List<KevaProcess> processes = [];
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var process in processes)
         {

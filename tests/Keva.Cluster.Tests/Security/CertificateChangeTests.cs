@@ -3,18 +3,15 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Keva.Cluster.Tests.Etcd;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Security;
 
 /// <summary>Operators change the files for TLS while the nodes run.</summary>
-public sealed class CertificateChangeTests(ITestOutputHelper output) : IAsyncLifetime
+public sealed class CertificateChangeTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private readonly ClusterUnderTest cluster = new(output, settings: ElectionTimeouts.Quick);
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public Task DisposeAsync() => cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => cluster.DisposeAsync();
 
     [FactOnLinux]
     public async Task Removing_a_CA_disconnects_only_the_nodes_and_etcd_clients_that_it_certified()

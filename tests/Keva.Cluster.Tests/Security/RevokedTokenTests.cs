@@ -3,7 +3,6 @@ using System.Net.Http.Headers;
 using System.Text;
 using Keva.Cluster.Tests.Etcd;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Security;
 

@@ -2,7 +2,6 @@ using System.Net;
 using System.Text;
 using Keva.Cluster.Tests.Harness;
 using Keva.Tests.Node.Platform.Telemetry;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Security;
 

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Keva.Cluster.Tests.Setup;
 
 /// <summary>A test whose servers boot systemd. It is reported as skipped unless its stage has prepared their image.</summary>
@@ -6,5 +8,6 @@ internal sealed class FactUnderSystemdAttribute : FactAttribute
 {
     public static readonly string? Image = Environment.GetEnvironmentVariable("KEVA_SYSTEMD_IMAGE");
 
-    public FactUnderSystemdAttribute() => Skip = Image is null ? "runs with scripts/test --release --stage systemd" : null;
+    public FactUnderSystemdAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line) => Skip = Image is null ? "runs with scripts/test --release --stage systemd" : null;
 }

@@ -3,13 +3,12 @@ using Keva.Cluster.Tests.CommandLine;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
 using Keva.Store.Commands;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Setup;
 
 /// <summary>Runs the unit with all its restrictions. The program under test must be native or self-contained.</summary>
 [Trait(Tier.Name, Tier.Systemd)]
-public sealed class SystemdTests(ITestOutputHelper output) : IAsyncLifetime
+public sealed class SystemdTests(ITestOutputHelper output) : IAsyncDisposable
 {
     // The names of the archives in UPGRADES.md. Old contains the previous release, and New the program under test.
     private const string Old = "keva-1.3.0-linux-x64";
@@ -27,9 +26,7 @@ public sealed class SystemdTests(ITestOutputHelper output) : IAsyncLifetime
     private readonly TestServers servers = new(output, FactUnderSystemdAttribute.Image);
     private readonly Dictionary<string, string> addresses = new(StringComparer.Ordinal);
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public async Task DisposeAsync() => await servers.DisposeAsync();
+    public async ValueTask DisposeAsync() => await servers.DisposeAsync();
 
     [FactUnderSystemd]
     public Task The_tutorial_works_under_systemd() => new TutorialStory(servers).RunAsync();

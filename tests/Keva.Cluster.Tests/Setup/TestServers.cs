@@ -1,7 +1,6 @@
 using System.Globalization;
 using Keva.Benchmarks.Hosts;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Setup;
 

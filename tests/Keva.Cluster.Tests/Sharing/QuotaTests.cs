@@ -1,7 +1,6 @@
 using Grpc.Core;
 using Keva.Client;
 using Keva.Cluster.Tests.Etcd;
-using Xunit.Abstractions;
 using static Keva.Cluster.Tests.Etcd.EtcdConnection;
 
 namespace Keva.Cluster.Tests.Sharing;

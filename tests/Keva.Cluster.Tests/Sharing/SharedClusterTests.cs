@@ -6,7 +6,6 @@ using System.Net.Http.Headers;
 using System.Text.Json;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Sharing;
 
@@ -26,7 +25,7 @@ public sealed class SharedClusterTests(ITestOutputHelper output) : IAsyncLifetim
 
     private NodeUnderTest First => cluster.Nodes[0];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Array.ForEach(cluster.Nodes, node => node.Start($"http.max-connections={MaxConnections}", "store.quotas=rogue/=20MiB"));
         await cluster.WaitUntilReadyAsync();
@@ -50,7 +49,7 @@ public sealed class SharedClusterTests(ITestOutputHelper output) : IAsyncLifetim
         await Eventually.BecomesTrueAsync(() => shop.Output.Contains("Application started", StringComparison.Ordinal), "the shop runs");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         output.WriteLine(shop?.Output ?? "");
         await (shop?.DisposeAsync() ?? default);

@@ -11,7 +11,6 @@ using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Transactions;
 
@@ -26,13 +25,13 @@ public sealed partial class SpreadExampleTests(ITestOutputHelper output) : IAsyn
 
     private NodeUnderTest Node => cluster.Nodes[0];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         cluster = await ClusterUnderTest.StartAsync(output, size: 1, RequestTimeouts.Patient);
         await Node.DoAsync("spread", "--parts", "4", "--force", "--yes");
     }
 
-    public async Task DisposeAsync() => await cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await cluster.DisposeAsync();
 
     [FactOnLinux]
     public async Task The_HTTP_examples_about_keys_print_their_documented_output()

@@ -4,7 +4,6 @@ using System.Text.Json;
 using Keva.Benchmarks.Servers;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Repairs;
-using Xunit.Abstractions;
 using static Keva.Cluster.Tests.Transactions.TransferStory;
 
 namespace Keva.Cluster.Tests.Transactions;

@@ -6,7 +6,6 @@ using System.Text.Json.Nodes;
 using Keva.Cli.Commands.Verification;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Verification;
 

@@ -5,7 +5,6 @@ using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Harness.Browser;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Playwright;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Versions;
 
@@ -23,7 +22,7 @@ public sealed class UndoStoryTests(ITestOutputHelper output) : IAsyncLifetime
 
     private NodeUnderTest Node => cluster.Nodes[0];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         cluster = await EtcdConnection.StartClusterAsync(output, size: 1);
         admin = (await Node.DoAsync(
@@ -45,7 +44,7 @@ public sealed class UndoStoryTests(ITestOutputHelper output) : IAsyncLifetime
         await FollowsAsync(Broken, price: null);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         (application as IDisposable)?.Dispose();
         await cluster.DisposeAsync();

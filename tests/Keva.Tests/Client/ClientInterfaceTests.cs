@@ -14,13 +14,13 @@ public sealed class ClientInterfaceTests : IAsyncLifetime
 
     private IKevaClient Keva => client;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         gateway = await TestGateway.StartAsync();
         client = new KevaClient(gateway.Server.Addresses[0].ToString());
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await client.DisposeAsync();
         await gateway.DisposeAsync();

@@ -11,13 +11,13 @@ public sealed class KevaClientTests : IAsyncLifetime
     private TestGateway gateway = null!;
     private KevaClient keva = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         gateway = await TestGateway.StartAsync();
         keva = new KevaClient(gateway.Client.BaseAddress!.ToString());
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await keva.DisposeAsync();
         await gateway.DisposeAsync();

@@ -14,14 +14,14 @@ public sealed class KevaOperationsTests(GuardedNode node) : IClassFixture<Guarde
 
     private KevaOperations Operations => keva.Operations;
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         keva = new KevaClient(
             new KevaClientOptions { Addresses = node.Alone.Node.Addresses[0].ToString(), Token = node.SecretOf("admin") });
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync() => await keva.DisposeAsync();
+    public async ValueTask DisposeAsync() => await keva.DisposeAsync();
 
     [Fact]
     public async Task The_client_reads_the_cluster_status_and_the_gossip_members()

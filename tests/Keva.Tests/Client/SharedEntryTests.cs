@@ -72,7 +72,8 @@ public sealed class SharedEntryTests
         var alone = await Record.ExceptionAsync(() => site.Client.SetAsync(tooLong, "1"));
 
         var batched = await site.TogetherAsync(
-            () => Task.WhenAll(Enumerable.Range(0, 2).Select(_ => Record.ExceptionAsync(() => site.Client.SetAsync(tooLong, "1")))));
+            () => Task.WhenAll(Enumerable.Range(0, 2)
+                .Select(_ => Record.ExceptionAsync(() => site.Client.SetAsync(tooLong, "1")).AsTask())));
 
         Assert.All(batched, error => Assert.Equal(alone!.Message, error!.Message));
     }
@@ -186,7 +187,8 @@ public sealed class SharedEntryTests
             return site.Batches.Count == 1 ? await LoseAsync(send: null) : FakeNodeHandler.Refusal(HttpStatusCode.Forbidden, "forbidden");
         };
         var errors = await site.TogetherAsync(() => Task.WhenAll(
-            Enumerable.Range(0, 3).Select(number => Record.ExceptionAsync(() => site.Client.SetAsync($"{number}", new byte[2000])))));
+            Enumerable.Range(0, 3)
+                .Select(number => Record.ExceptionAsync(() => site.Client.SetAsync($"{number}", new byte[2000])).AsTask())));
 
         await site.Client.SettlerOf((KevaException)errors[2]!)!();
 

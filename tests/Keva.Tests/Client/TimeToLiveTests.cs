@@ -357,7 +357,7 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
         private KevaTestNode notUpgraded = null!;
         private OlderAnswers older = null!;
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             older = new OlderAnswers();
             upgraded = await KevaTestNode.StartAsync();
@@ -365,7 +365,7 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
             notUpgraded = await KevaTestNode.StartAsync(["cluster.command-version=6"]);
         }
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
             older.Dispose();
             await upgraded.DisposeAsync();

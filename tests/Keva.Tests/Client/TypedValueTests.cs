@@ -10,13 +10,13 @@ public sealed partial class TypedValueTests : IAsyncLifetime
     private TestGateway gateway = null!;
     private KevaClient keva = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         gateway = await TestGateway.StartAsync();
         keva = new KevaClient(gateway.Server.Addresses[0].ToString());
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await keva.DisposeAsync();
         await gateway.DisposeAsync();

@@ -13,9 +13,9 @@ public sealed class KevaCacheTests : IAsyncLifetime
 
     private CacheUnderTest place = null!;
 
-    public async Task InitializeAsync() => place = await CacheUnderTest.StartAsync();
+    public async ValueTask InitializeAsync() => place = await CacheUnderTest.StartAsync();
 
-    public async Task DisposeAsync() => await place.DisposeAsync();
+    public async ValueTask DisposeAsync() => await place.DisposeAsync();
 
     [Fact]
     public async Task An_entry_without_expiration_stays_until_removed_and_a_miss_returns_null()

@@ -25,9 +25,9 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
 
     private string Url => gateway.Server.Addresses[0].ToString();
 
-    public async Task InitializeAsync() => gateway = await TestGateway.StartAsync();
+    public async ValueTask InitializeAsync() => gateway = await TestGateway.StartAsync();
 
-    public async Task DisposeAsync() => await gateway.DisposeAsync();
+    public async ValueTask DisposeAsync() => await gateway.DisposeAsync();
 
     [Fact]
     public async Task Keys_below_the_prefix_are_settings()

@@ -16,14 +16,14 @@ public sealed class KevaXmlRepositoryTests : IAsyncLifetime
     private KevaClient client = null!;
     private KevaXmlRepository repository = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         gateway = await TestGateway.StartAsync();
         client = new KevaClient(gateway.Server.Addresses[0].ToString());
         repository = new KevaXmlRepository(client, "keys/");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await client.DisposeAsync();
         await gateway.DisposeAsync();

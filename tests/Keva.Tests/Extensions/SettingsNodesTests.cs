@@ -22,7 +22,7 @@ public sealed class SettingsNodesTests : IAsyncLifetime
 
     private string RemoteUrl => remote.Server.Addresses[0].ToString();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         local = await TestGateway.StartAsync();
         remote = await TestGateway.StartAsync();
@@ -30,7 +30,7 @@ public sealed class SettingsNodesTests : IAsyncLifetime
         await remote.SendAsync("PUT", "/v1/storage/key/app/From", body: "remote");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         builder.Configuration.Dispose();
         await local.DisposeAsync();

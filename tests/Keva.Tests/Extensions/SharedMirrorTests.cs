@@ -14,14 +14,14 @@ public sealed class SharedMirrorTests : IAsyncLifetime
     private readonly HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
     private TestGateway gateway = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         gateway = await TestGateway.StartAsync();
         builder.Services.AddKevaClient(gateway.Server.Addresses[0].ToString());
         await gateway.SendAsync("PUT", "/v1/storage/key/prices/tea", body: "2");
     }
 
-    public async Task DisposeAsync() => await gateway.DisposeAsync();
+    public async ValueTask DisposeAsync() => await gateway.DisposeAsync();
 
     [Fact]
     public async Task A_service_that_was_added_before_the_mirror_starts_with_the_first_snapshot()

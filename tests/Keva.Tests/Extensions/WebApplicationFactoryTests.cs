@@ -57,7 +57,7 @@ public sealed class WebApplicationFactoryTests(InProcessNode shared) : IClassFix
     private async Task<string> GreetAsync(Action<IWebHostBuilder> configure)
     {
         await shared.Node.Client.SetAsync("app/Greeting", "Hello.");
-        await using var factory = new WebApplicationFactory<WebApplicationFactoryTests>();
+        await using var factory = new WebApplicationFactory<Greeter.Program>();
         using var http = factory.WithWebHostBuilder(web => configure(web.UseContentRoot(AppContext.BaseDirectory))).CreateClient();
         return await http.GetStringAsync("/");
     }

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Keva.Tests.Fuzzing.Engine;
-using Xunit.Abstractions;
 
 namespace Keva.Tests.Fuzzing;
 

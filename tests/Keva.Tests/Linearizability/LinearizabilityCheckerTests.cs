@@ -1,5 +1,4 @@
 using Keva.Linearizability;
-using Xunit.Abstractions;
 
 namespace Keva.Tests.Linearizability;
 

@@ -7,9 +7,9 @@ public sealed class InProcessNode : IAsyncLifetime
 {
     internal KevaTestNode Node { get; private set; } = null!;
 
-    public async Task InitializeAsync() => Node = await KevaTestNode.StartAsync();
+    public async ValueTask InitializeAsync() => Node = await KevaTestNode.StartAsync();
 
-    public async Task DisposeAsync() => await Node.DisposeAsync();
+    public async ValueTask DisposeAsync() => await Node.DisposeAsync();
 
     internal static async Task UntilAsync(Func<Task<bool>> condition)
     {

@@ -7,7 +7,6 @@ using Keva.Simulator.Faults;
 using Keva.Simulator.Losses;
 using Keva.Simulator.Plans;
 using Keva.Simulator.World;
-using Xunit.Abstractions;
 
 namespace Keva.Tests.Simulator;
 

@@ -1,6 +1,5 @@
 using System.Text;
 using Keva.Serf;
-using Xunit.Abstractions;
 
 namespace Keva.Tests.Serf.Cluster;
 

@@ -1,7 +1,6 @@
 using Keva.Node.Platform.Gossip;
 using Keva.Serf;
 using Keva.Tests.Node.Platform.Gossip;
-using Xunit.Abstractions;
 
 namespace Keva.Tests.Serf.Cluster;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Keva.Serf;
-using Xunit.Abstractions;
 
 namespace Keva.Tests.Serf.Cluster;
 

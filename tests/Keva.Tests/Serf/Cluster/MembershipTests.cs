@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using Keva.Serf;
-using Xunit.Abstractions;
 
 namespace Keva.Tests.Serf.Cluster;
 

@@ -1,5 +1,4 @@
 using Keva.Serf;
-using Xunit.Abstractions;
 
 namespace Keva.Tests.Serf.Interop;
 

@@ -19,11 +19,11 @@ public sealed class ClusterEventsEndpointTests : IAsyncLifetime
     private readonly ScriptedClusterEvents events = new();
     private TestGateway gateway = null!;
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         gateway = await TestGateway.StartAsync(
             moreRoutes: [new ClusterEventsEndpoint(events, keepAlive: TimeSpan.FromMilliseconds(20)).Route]);
 
-    public async Task DisposeAsync() => await gateway.DisposeAsync();
+    public async ValueTask DisposeAsync() => await gateway.DisposeAsync();
 
     [Fact]
     public async Task The_stream_sends_past_events_and_then_live_events()

@@ -16,9 +16,10 @@ public sealed class EventSourceTests : IAsyncLifetime
     private readonly ScriptedClusterEvents events = new();
     private TestGateway gateway = null!;
 
-    public async Task InitializeAsync() => gateway = await TestGateway.StartAsync(moreRoutes: [new ClusterEventsEndpoint(events).Route]);
+    public async ValueTask InitializeAsync() =>
+        gateway = await TestGateway.StartAsync(moreRoutes: [new ClusterEventsEndpoint(events).Route]);
 
-    public async Task DisposeAsync() => await gateway.DisposeAsync();
+    public async ValueTask DisposeAsync() => await gateway.DisposeAsync();
 
     [Theory]
     [InlineData(KevaError.Joining, "joining")]

@@ -8,9 +8,9 @@ public sealed class GossipRoutesTests : IAsyncLifetime
     private readonly ScriptedGossipService gossip = new();
     private TestGateway gateway = null!;
 
-    public async Task InitializeAsync() => gateway = await TestGateway.StartAsync(moreRoutes: GossipRoutes.Of(gossip));
+    public async ValueTask InitializeAsync() => gateway = await TestGateway.StartAsync(moreRoutes: GossipRoutes.Of(gossip));
 
-    public async Task DisposeAsync() => await gateway.DisposeAsync();
+    public async ValueTask DisposeAsync() => await gateway.DisposeAsync();
 
     [Theory]
     [InlineData("", "agent host1 host2")]

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Gossip.Http;
@@ -99,7 +100,8 @@ public sealed class HttpDocumentTests
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class CurlTheoryAttribute : TheoryAttribute
 {
-    public CurlTheoryAttribute()
+    public CurlTheoryAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line)
     {
         Skip = FindCurl() is { } version && version >= new Version(7, 84) ? null : "needs curl 7.84 or newer";
     }

@@ -16,9 +16,9 @@ public sealed class LocksEndpointTests : IAsyncLifetime
 
     private TestGateway gateway = null!;
 
-    public async Task InitializeAsync() => gateway = await TestGateway.StartAsync();
+    public async ValueTask InitializeAsync() => gateway = await TestGateway.StartAsync();
 
-    public async Task DisposeAsync() => await gateway.DisposeAsync();
+    public async ValueTask DisposeAsync() => await gateway.DisposeAsync();
 
     [Fact]
     public async Task A_lock_has_one_holder_and_each_new_holder_gets_a_larger_fence()

@@ -11,9 +11,9 @@ public sealed class StorageKeysEndpointTests : IAsyncLifetime
 
     private TestGateway gateway = null!;
 
-    public async Task InitializeAsync() => gateway = await TestGateway.StartAsync();
+    public async ValueTask InitializeAsync() => gateway = await TestGateway.StartAsync();
 
-    public async Task DisposeAsync() => await gateway.DisposeAsync();
+    public async ValueTask DisposeAsync() => await gateway.DisposeAsync();
 
     [Fact]
     public async Task A_page_of_keys_has_the_documented_JSON_and_headers()

@@ -22,7 +22,7 @@ public sealed class GossipServiceTests : IAsyncLifetime
     private RealNode one = null!;
     private RealNode two = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         one = new RealNode("one", directory.CreateSubdirectory("one").FullName, Key);
         two = new RealNode("two", directory.CreateSubdirectory("two").FullName, Key);
@@ -35,7 +35,7 @@ public sealed class GossipServiceTests : IAsyncLifetime
         await UntilAsync(async () => (await one.Service.GetViewAsync()).Members.Count == 2);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await one.DisposeAsync();
         await two.DisposeAsync();

@@ -31,17 +31,17 @@ public sealed class SocketGossipTests : IAsyncLifetime
 
     private IPEndPoint Address => gossip.Advertised;
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         network = new TestNetwork { Gossip = gossip };
         network.Listen("127.0.0.1", 0, peers);
         gossip.Bind(network.LocalEndPoints);
         other.Bind([new IPEndPoint(IPAddress.Loopback, 0)]);
         other.Open(otherInbound);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await network.DisposeAsync();
         await gossip.DisposeAsync();

@@ -31,13 +31,13 @@ public sealed class HostilePeerTests : IAsyncLifetime
     private readonly TestNetwork client = new();
     private IPeerConnection bystander = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         server.Listen("127.0.0.1", 0, inbound);
         bystander = await ConnectAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await client.DisposeAsync();
         await server.DisposeAsync();

@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Keva.Tests.Node.Recovery.Scheduled;
 
 /// <summary>Scheduled backups into a real directory. Each test begins with one good backup, and the node keeps only one.</summary>
-public sealed class BackupSchedulerTests : IAsyncLifetime, IDisposable
+public sealed class BackupSchedulerTests : IAsyncLifetime
 {
     private const long LowDiskBytes = 1L << 50;
 
@@ -46,17 +46,16 @@ public sealed class BackupSchedulerTests : IAsyncLifetime, IDisposable
         time,
         NullLogger.Instance);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await scheduler.TickAsync();
         await NextTurnAsync();
         first = Assert.Single(Files("*"));
     }
 
-    public Task DisposeAsync() => scheduler.DisposeAsync().AsTask();
-
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
+        await scheduler.DisposeAsync();
         diskAnswers.Set();
         directory.Dispose();
     }

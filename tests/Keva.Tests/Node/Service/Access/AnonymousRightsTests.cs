@@ -18,9 +18,9 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     private readonly SingleNode node = new();
     private string admin = "";
 
-    public Task InitializeAsync() => node.InitializeAsync();
+    public ValueTask InitializeAsync() => node.InitializeAsync();
 
-    public Task DisposeAsync() => node.DisposeAsync();
+    public ValueTask DisposeAsync() => node.DisposeAsync();
 
     [Fact]
     public async Task Anonymous_clients_keep_working_after_the_first_token_until_their_rights_are_removed()

@@ -25,7 +25,7 @@ public sealed class GuardedNode : IAsyncLifetime
 
     internal SingleNode Alone => alone;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await alone.InitializeAsync();
         using var made = await CreateAsync(await File.ReadAllTextAsync(AccessFiles.SecretPathIn(alone.Directory)), "admin", ["admin"]);
@@ -40,7 +40,7 @@ public sealed class GuardedNode : IAsyncLifetime
         await UntilAsync(async () => (int)(await SendAsync("writer", "GET", "/v1/storage/key/app/x")).StatusCode == 204);
     }
 
-    public Task DisposeAsync() => alone.DisposeAsync();
+    public ValueTask DisposeAsync() => alone.DisposeAsync();
 
     internal string SecretOf(string name) => secrets[name];
 

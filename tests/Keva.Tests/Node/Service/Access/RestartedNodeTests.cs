@@ -26,9 +26,9 @@ public sealed class RestartedNodeTests : IAsyncLifetime
     private TokenRegistry registry = null!;
     private TestGateway gateway = null!;
 
-    public Task InitializeAsync() => StartAsync([], isLoading: false);
+    public async ValueTask InitializeAsync() => await StartAsync([], isLoading: false);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await gateway.DisposeAsync();
         await registry.DisposeAsync();

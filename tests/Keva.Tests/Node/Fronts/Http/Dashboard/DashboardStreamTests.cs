@@ -11,11 +11,11 @@ public sealed class DashboardStreamTests : IAsyncLifetime
     private readonly ScriptedClusterEvents events = new();
     private TestGateway gateway = null!;
 
-    public async Task InitializeAsync() => gateway = await TestGateway.StartAsync(
+    public async ValueTask InitializeAsync() => gateway = await TestGateway.StartAsync(
         moreRoutes: DashboardRoutes.Create(
             new DashboardFeed(() => source, time), events, new FakeDashboardStore().ListAsync, new ScriptedKeyValueService()));
 
-    public async Task DisposeAsync() => await gateway.DisposeAsync();
+    public async ValueTask DisposeAsync() => await gateway.DisposeAsync();
 
     [Fact]
     public async Task A_dashboard_update_contains_the_cluster_status_and_node_measurements()

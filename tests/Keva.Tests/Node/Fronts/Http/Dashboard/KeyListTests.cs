@@ -8,13 +8,13 @@ public sealed class KeyListTests : IAsyncLifetime
     private readonly FakeDashboardStore store = new();
     private TestGateway gateway = null!;
 
-    public async Task InitializeAsync() => gateway = await TestGateway.StartAsync(moreRoutes: DashboardRoutes.Create(
+    public async ValueTask InitializeAsync() => gateway = await TestGateway.StartAsync(moreRoutes: DashboardRoutes.Create(
         new DashboardFeed(() => new ScriptedDashboardSource(), new ManualTime()),
         new ScriptedClusterEvents(),
         store.ListAsync,
         new ScriptedKeyValueService()));
 
-    public async Task DisposeAsync() => await gateway.DisposeAsync();
+    public async ValueTask DisposeAsync() => await gateway.DisposeAsync();
 
     [Fact]
     public async Task A_page_of_keys_names_its_node_and_revision()

@@ -11,10 +11,10 @@ public sealed partial class MemberCorsTests : IAsyncLifetime
 
     private TestGateway gateway = null!;
 
-    public async Task InitializeAsync() => gateway = await TestGateway.StartAsync(
+    public async ValueTask InitializeAsync() => gateway = await TestGateway.StartAsync(
         moreRoutes: [new HttpRoute("/v1/dashboard/keys", RouteAccess.Clients, ("GET", exchange => exchange.SendStatusAsync(204)))]);
 
-    public async Task DisposeAsync() => await gateway.DisposeAsync();
+    public async ValueTask DisposeAsync() => await gateway.DisposeAsync();
 
     [Theory]
     [InlineData("http://127.0.0.1:3802")]

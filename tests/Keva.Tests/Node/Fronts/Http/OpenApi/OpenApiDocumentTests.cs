@@ -17,13 +17,13 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
     private TestGateway gateway = null!;
     private OpenApiDocument document = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         gateway = await TestGateway.StartAsync();
         document = await OpenApiDocument.ReadAsync(gateway);
     }
 
-    public async Task DisposeAsync() => await gateway.DisposeAsync();
+    public async ValueTask DisposeAsync() => await gateway.DisposeAsync();
 
     [Fact]
     public async Task The_OpenAPI_document_is_served_as_JSON_for_GET_and_HEAD()

@@ -10,13 +10,13 @@ public sealed class OpenApiGeneratorTests : IAsyncLifetime
 {
     private OpenApiDocument document = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await using var gateway = await TestGateway.StartAsync();
         document = await OpenApiDocument.ReadAsync(gateway);
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     // NSwag takes the first choice of a oneOf for the whole type. With a discriminator, it expects classes that inherit from each other.
     [Theory]

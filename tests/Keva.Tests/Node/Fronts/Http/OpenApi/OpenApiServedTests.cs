@@ -16,14 +16,14 @@ public sealed class OpenApiServedTests(SingleNode alone) : IClassFixture<SingleN
     private OpenApiDocument document = null!;
     private ResponseValidator answers = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         gateway = await TestGateway.StartAsync(moreRoutes: GossipRoutes.Of(new ScriptedGossipService()));
         document = await OpenApiDocument.ReadAsync(gateway);
         answers = new ResponseValidator(document);
     }
 
-    public async Task DisposeAsync() => await gateway.DisposeAsync();
+    public async ValueTask DisposeAsync() => await gateway.DisposeAsync();
 
     [Fact]
     public void The_OpenAPI_document_lists_exactly_the_served_routes()

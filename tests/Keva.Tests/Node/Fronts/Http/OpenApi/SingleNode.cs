@@ -21,7 +21,7 @@ public sealed class SingleNode : IAsyncLifetime
     internal HttpClient Client { get; } =
         new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false }) { Timeout = TimeSpan.FromSeconds(20) };
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddKeva(new StartOptions
@@ -44,7 +44,7 @@ public sealed class SingleNode : IAsyncLifetime
         }
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         Client.Dispose();
         await host.StopAsync();

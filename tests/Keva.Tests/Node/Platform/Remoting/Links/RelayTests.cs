@@ -31,9 +31,9 @@ public sealed class RelayTests : IAsyncLifetime
 
     private PeerCounters Counters => caller.Network.Traffic.Of(target.Hello.Name);
 
-    public Task InitializeAsync() => relay.ConnectAsync(caller.Target, target.At(secondLeg.Port));
+    public async ValueTask InitializeAsync() => await relay.ConnectAsync(caller.Target, target.At(secondLeg.Port));
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var part in new IAsyncDisposable[] { caller, relay, target, direct, secondLeg })
         {

@@ -3,11 +3,16 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Tests.Extensions;
+namespace Keva.Greeter;
 
-/// <summary>The entry point of this assembly, which only <see cref="WebApplicationFactoryTests"/> run.</summary>
-internal static class ApplicationUnderTest
+/// <summary>Answers with the setting <c>Greeting</c>, which comes from Keva.</summary>
+public sealed class Program
 {
+    // WebApplicationFactory takes this class as a type argument, so the class cannot be static.
+    private Program()
+    {
+    }
+
     public static void Main(string[] args)
     {
         var builder = WebApplication.CreateBuilder(args);

@@ -44,13 +44,19 @@ public sealed class RestartRulesTests
         Assert.NotNull(RestartRules.FindReasonToWait(ReportOf("uuu", laggedBefore), ReportOf("uuu", "a"), "a"));
 
     [Fact]
+    public void A_cluster_below_the_lowest_command_version_must_be_upgraded_before_a_restart()
+    {
+        Assert.Contains("keva cluster upgrade", RestartRules.FindReasonToRaiseVersion(ReportOf("uuu", version: 15)));
+        Assert.Null(RestartRules.FindReasonToRaiseVersion(ReportOf("uuu", version: 16)));
+    }
+
+    [Fact]
     public void The_scheme_suits_the_node_before_and_after_each_step_to_TLS() => Assert.Equal(
         ["http", "http", "https", "https"],
         new[] { TlsMode.Off, TlsMode.Accept, TlsMode.Send, TlsMode.Required }.Select(ClusterObserver.SchemeFor));
 
-    /// <param name="nodes">The states of the nodes.</param>
     /// <param name="lagging">The node whose replica of a space does not serve; null for a cluster without spaces.</param>
-    private static ClusterStatusReport ReportOf(string nodes, string? lagging = null)
+    private static ClusterStatusReport ReportOf(string nodes, string? lagging = null, int version = 16)
     {
         var states = nodes.Select((state, index) => (Name: $"{(char)('a' + index)}", State: state)).ToArray();
         ClusterMemberModel[] members =
@@ -68,6 +74,6 @@ public sealed class RestartRulesTests
 
         ClusterModel ViewOf(string name, char state) => new(
             "demo", "b", Term: 5, CommitIndex: 9, AppliedIndex: 9, "00000000000000aa", name, Ready: state == 'u', NotReadyReason: null,
-            CommandVersion: null, UpgradeWaitsFor: null, members, Health: null);
+            version, UpgradeWaitsFor: null, members, Health: null);
     }
 }

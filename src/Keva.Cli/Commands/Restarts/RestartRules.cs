@@ -7,6 +7,8 @@ namespace Keva.Cli.Commands.Restarts;
 /// <summary>Decides from the cluster's status when a node may stop, and when its restart is over.</summary>
 internal static class RestartRules
 {
+    private const int MinCommandVersion = 16;
+
     /// <summary>Returns null if every Raft group keeps its majority without the node.</summary>
     public static string? FindReasonNotToStop(ClusterStatusReport report, string node)
     {
@@ -17,6 +19,12 @@ internal static class RestartRules
 
         return report.MayStop.Contains(node, StringComparer.Ordinal) ? null : Describe(report);
     }
+
+    /// <summary>Returns null if a node of this release would serve beside the running nodes.</summary>
+    public static string? FindReasonToRaiseVersion(ClusterStatusReport report) => report.Seen.CommandVersion < MinCommandVersion
+        ? FormattableString.Invariant($"the cluster's command version is {report.Seen.CommandVersion}, which is too low for this release. ")
+            + "First run 'keva cluster upgrade', while all nodes run release 1.3.0"
+        : null;
 
     /// <summary>
     /// Returns null if the node serves, another member may stop, and so may all members that could before the restart. A member that was

@@ -4,7 +4,6 @@ using Keva.Cli.Commands.Cluster;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
 using Keva.Node.Hosting.Settings;
-using Keva.Node.Offline;
 
 namespace Keva.Cli.Commands.Restarts;
 
@@ -107,7 +106,7 @@ internal sealed class RestartRun(bool isForced, TimeSpan patience)
     /// <summary>A program refuses to form a cluster with a command version that it cannot read.</summary>
     private static async Task RequireCommandVersionAsync(StagedRelease release, long version, CancellationToken cancellation)
     {
-        var number = Math.Max(version, ClusterRestore.MinCommandVersion).ToString(CultureInfo.InvariantCulture);
+        var number = version.ToString(CultureInfo.InvariantCulture);
         var shown = await ChildProgram.RunAsync(
             release.Program, ["config", "show", "--set", $"cluster.command-version={number}"], cancellation);
         if (!shown.Succeeded)
@@ -134,6 +133,11 @@ internal sealed class RestartRun(bool isForced, TimeSpan patience)
             // The status asks all members, so it knows more than the node, such as the others' certificates.
             var (report, obstacle) = await cluster.WaitAsync(
                 now => RestartRules.FindReasonNotToStop(now, node) ?? refusal, refusal is null ? StopPatience : default, cancellation);
+            if (report is not null && RestartRules.FindReasonToRaiseVersion(report) is { } reason)
+            {
+                throw new InputException($"{reason}. Nothing was changed");
+            }
+
             if (release is not null && report?.Seen.CommandVersion is { } version)
             {
                 await RequireCommandVersionAsync(release, version, cancellation);

@@ -9,13 +9,13 @@ using Keva.Raft;
 namespace Keva.Cli.Commands.Backups;
 
 /// <summary><c>keva restore --working-directory</c>: makes the first node of a new cluster.</summary>
-internal sealed class NewNodeRestore(BackupInput input, string directory, string identity, string[] without, int commandVersion)
+internal sealed class NewNodeRestore(BackupInput input, string directory, string identity, string[] without)
     : RestoreDestination(RestoreForm.NewNode)
 {
     public override async Task<string> WriteAsync(OpenBackup backup, CancellationToken cancellation)
     {
         var node = new RestoredNode(identity, new NodeId(RandomId.Next()), new ClusterId(RandomId.Next()), TimeProvider.System.GetUtcNow());
-        var restore = new ClusterRestore(backup.Reader, backup.Description, node, commandVersion) { Without = without };
+        var restore = new ClusterRestore(backup.Reader, backup.Description, node) { Without = without };
         using (var progress = new ProgressLine())
         {
             await restore.RunAsync(directory, () => progress.Print(() => BackupFile.ProgressOf(backup.Reader, backup.File)), cancellation);
@@ -27,13 +27,6 @@ internal sealed class NewNodeRestore(BackupInput input, string directory, string
             Terminal.Error(
                 $"the space '{Terminal.OneLine(prefix)}' has no keys yet, and will refuse all requests. When the nodes have joined, "
                 + $"run: keva restore {source} --space {Terminal.OneLine(ShellWords.Quote(prefix))}");
-        }
-
-        if (restore.DropsVersions)
-        {
-            Terminal.Error(string.Create(
-                CultureInfo.InvariantCulture,
-                $"the versions of keys and their rules were left out, because command version {commandVersion} does not know them"));
         }
 
         var place = $"--node-identity {identity} --working-directory {ShellWords.Quote(directory)}";

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Keva.Store.Commands;
 
 namespace Keva.Cli.Commands.Backups;
 
@@ -88,8 +87,7 @@ internal static class RestoreCommand
         {
             var (identity, without) = (parsed.GetRequiredValue(options.Identity), parsed.GetRequiredValue(options.Without));
             return new RestorePipeline(input, connection: null, force).RunAsync(
-                new NewNodeRestore(input, directory, identity, without, parsed.GetValue(options.Version) ?? CommandVersions.Latest),
-                cancellation);
+                new NewNodeRestore(input, directory, identity, without), cancellation);
         }
 
         var (group, save) = (parsed.GetValue(options.Space), parsed.GetValue(options.Save));

@@ -1,9 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Globalization;
 using Keva.Node.Base;
-using Keva.Node.Offline;
-using Keva.Store.Commands;
 
 namespace Keva.Cli.Commands.Backups;
 
@@ -12,7 +9,6 @@ internal sealed class RestoreOptions
 {
     public RestoreOptions()
     {
-        Version.CustomParser = ParseVersion;
         Prefix.Validators.Add(ValidatePrefix);
         Key.Validators.Add(ValidateKey);
         Needs(Replace, "--replace needs --prefix or --key", Prefix, Key);
@@ -46,12 +42,6 @@ internal sealed class RestoreOptions
         HelpName = "prefix",
         Description = "do not restore keys that have this prefix; may be repeated",
         DefaultValueFactory = _ => [],
-    };
-
-    public Option<int?> Version { get; } = new("--command-version")
-    {
-        HelpName = "number",
-        Description = "give the new cluster a lower command version than the latest, so that an older release can run it",
     };
 
     public Option<string?> Space { get; } = new("--space")
@@ -96,8 +86,7 @@ internal sealed class RestoreOptions
     public void AddTo(Command command)
     {
         command.Add(File);
-        Option[] all =
-            [Moment.Until, Moment.Cluster, Directory, Identity, Without, Version, Space, Spread, Missing, Replace, Prefix, Key, Save, Yes];
+        Option[] all = [Moment.Until, Moment.Cluster, Directory, Identity, Without, Space, Spread, Missing, Replace, Prefix, Key, Save, Yes];
         Array.ForEach(all, command.Add);
     }
 
@@ -174,20 +163,5 @@ internal sealed class RestoreOptions
         {
             given.AddError("--key is empty");
         }
-    }
-
-    private int? ParseVersion(ArgumentResult given)
-    {
-        var (min, max) = (ClusterRestore.MinCommandVersion, CommandVersions.Latest);
-        if (!int.TryParse(given.Tokens[^1].Value, CultureInfo.InvariantCulture, out var number) || number < min || number > max)
-        {
-            given.AddError(string.Create(CultureInfo.InvariantCulture, $"--command-version must be a number from {min} to {max}"));
-        }
-        else if (given.GetResult(Directory) is null)
-        {
-            given.AddError("--command-version needs --working-directory, because a running cluster keeps its version");
-        }
-
-        return number;
     }
 }

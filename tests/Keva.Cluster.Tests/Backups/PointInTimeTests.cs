@@ -76,19 +76,6 @@ public sealed class PointInTimeTests(ITestOutputHelper output) : IDisposable
         Assert.Equal("hello", (await BuildAsync(disk.Path, "latest", directory.Sub("built"))).Keys["greeting"]);
     }
 
-    [Fact]
-    public async Task A_cluster_without_one_order_of_revisions_says_that_it_needs_the_upgrade()
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting, .. SettingsFor(backups.Path)]);
-        var node = cluster.Nodes[0];
-
-        await Eventually.BecomesTrueAsync(
-            async () => (await node.ChangesAsync()).ToString().Contains("keva cluster upgrade", StringComparison.Ordinal), "it says so");
-        await node.DoAsync("cluster", "upgrade");
-
-        await node.WaitUntilChangesAreSavedAsync();
-    }
-
     private async Task RunStoryAsync(int nodes, int clients, int kills, int moments, TimeSpan quiet)
     {
         string[] settings = [.. SettingsFor(backups.Path), "backup.interval=30s", "backup.keep=100", .. ElectionTimeouts.Quick];

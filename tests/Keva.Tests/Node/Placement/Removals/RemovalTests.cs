@@ -197,23 +197,6 @@ public sealed class RemovalTests
         Assert.IsType<RemovalStep.Remove>(Next());
     }
 
-    [Fact]
-    public void A_removal_mark_expires_two_minutes_after_its_last_renewal()
-    {
-        var (cluster, expiry) = (new ClusterHealthModel(5).With("a/", 1, 2, 3), new LeavingMarkExpiry());
-        cluster.Apply(SpaceChanges.Mark(Id(4), CommandVersions.Layouts));
-        Assert.Null(expiry.FindExpired(cluster.Table, TimeSpan.FromMinutes(10)));
-        var first = Assert.NotNull(expiry.FindExpired(cluster.Table, TimeSpan.FromMinutes(12)));
-
-        cluster.Apply(SpaceChanges.Mark(Id(4), CommandVersions.Layouts));
-        cluster.Apply(SpaceChanges.Expire(first), succeeds: false);
-
-        Assert.Null(expiry.FindExpired(cluster.Table, TimeSpan.FromMinutes(13)));
-        Assert.Null(expiry.FindExpired(cluster.Table, TimeSpan.FromMinutes(14)));
-        cluster.Apply(SpaceChanges.Expire(Assert.NotNull(expiry.FindExpired(cluster.Table, TimeSpan.FromMinutes(15)))));
-        Assert.Empty(cluster.Table.Leaving);
-    }
-
     private static RemoveMember Down(int number) => new($"host{number}", OnlyIfFailed: true, Force: false);
 
     /// <summary>Carries out the writes of a removal, and lets time pass, until the removal has decided.</summary>

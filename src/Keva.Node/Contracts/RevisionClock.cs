@@ -40,8 +40,8 @@ internal sealed class RevisionClock(TimeProvider clock)
         set => Volatile.Write(ref mainRevision, value);
     }
 
-    /// <summary>Also true if a write comes from a node that has heard of an upgrade or of a new group earlier.</summary>
-    public bool StampsWrites => Features.UsesClock || Volatile.Read(ref required) > (Features.HasGroups ? 0 : MainRevision);
+    /// <summary>Also true if a write comes from a node that has heard of a new group earlier.</summary>
+    public bool StampsWrites => Features.HasGroups || Volatile.Read(ref required) > MainRevision;
 
     /// <summary>The revision that a write must exceed if this node forwards it; 0 for none.</summary>
     public long Floor => StampsWrites ? Volatile.Read(ref highest) : 0;

@@ -8,7 +8,6 @@ using Keva.Raft.History;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Checkpoints;
-using Keva.Store.Commands;
 
 namespace Keva.Node.Group.Checkpoints;
 
@@ -52,7 +51,7 @@ internal sealed class CheckpointWriter(StoreActorSetup setup, CheckpointHistory 
         lag.OnApplied(commandBytes);
         if (hasChangedKeys)
         {
-            cuts.OnChanged(previous, state.Revision, setup.Revisions.Features.UsesClock);
+            cuts.OnChanged(previous, state.Revision, setup.Revisions.Features.HasGroups);
         }
 
         cuts.TakeDue(state, Configuration, unpublished);
@@ -200,14 +199,7 @@ internal sealed class CheckpointWriter(StoreActorSetup setup, CheckpointHistory 
         lag.OnWriteBegins(state, cut);
         var taken = delta = cut?.Delta ?? state.TakeDelta();
         PublishLogSize();
-
-        // Members that run older releases cannot load a state that contains records of past changes.
-        var past = HistoryDelta.None;
-        if (members.CommandVersion >= CommandVersions.Of(CommandKind.TimedTransaction))
-        {
-            past = schedule.IsPostponed ? history.TakeNone() : history.TakeDelta(taken.Metadata.Revision);
-        }
-
+        var past = schedule.IsPostponed ? history.TakeNone() : history.TakeDelta(taken.Metadata.Revision);
         var metadata = CheckpointRecords.Describe(taken.Metadata, members);
         setup.Checkpoints.Write(
             () => CheckpointRecords.ChangesOf(taken, past),

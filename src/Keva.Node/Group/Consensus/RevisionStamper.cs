@@ -33,8 +33,8 @@ internal sealed class RevisionStamper(
     /// </summary>
     public RaftMessage WithReading(RaftMessage message) => message switch
     {
-        HeartbeatRequest heartbeat when clock.Features.HasOneOrder => heartbeat with { Reading = clock.Now },
-        HeartbeatResponse heartbeat when clock.Features.HasOneOrder => heartbeat with { Reading = clock.Now },
+        HeartbeatRequest heartbeat => heartbeat with { Reading = clock.Now },
+        HeartbeatResponse heartbeat => heartbeat with { Reading = clock.Now },
         _ => message,
     };
 
@@ -45,7 +45,7 @@ internal sealed class RevisionStamper(
     /// <summary>The other node may have restarted, or missed a reading.</summary>
     public void OnConnected(PeerConnected peer)
     {
-        if (clock.Features.UsesClock)
+        if (clock.Features.HasGroups)
         {
             Announce(peer, clock.Now);
         }
@@ -78,11 +78,5 @@ internal sealed class RevisionStamper(
             ? message with { After = floor }
             : message;
 
-    private void Announce(PeerConnected peer, long reading)
-    {
-        if (peer.CommandVersion >= CommandVersions.OneOrder)
-        {
-            send(peer.Peer, new RevisionReading(reading));
-        }
-    }
+    private void Announce(PeerConnected peer, long reading) => send(peer.Peer, new RevisionReading(reading));
 }

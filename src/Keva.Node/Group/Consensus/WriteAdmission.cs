@@ -108,8 +108,7 @@ internal sealed class WriteAdmission : IGatedLog
 
     private MemoryBudgets Budgets => setup.Memory.Node.Budgets;
 
-    private bool CanEvict =>
-        !Budgets.EvictPrefixes.IsEmpty && Core.Configuration.CommandVersion >= CommandVersions.Of(CommandKind.Transaction);
+    private bool CanEvict => !Budgets.EvictPrefixes.IsEmpty;
 
     public bool LeadsIn(Term term) => driver.IsLeader && term == Core.Term;
 
@@ -133,7 +132,7 @@ internal sealed class WriteAdmission : IGatedLog
     /// <summary>While the machine slept, keys have expired, and the store's timers have stood still. Call this regularly.</summary>
     public void CheckForSleep()
     {
-        if (Clock.HasSlept() && Core.Configuration.CommandVersion >= CommandVersions.Of(CommandKind.EndDue))
+        if (Clock.HasSlept())
         {
             // The command tells all stores the time.
             ExpireRecords(commands: 1);
@@ -154,12 +153,9 @@ internal sealed class WriteAdmission : IGatedLog
         if (driver.IsLeader && payloads.Count > 0)
         {
             // An expiry and an eviction make versions, too.
-            if (setup.Revisions.Features.DropsRepeatsFirst)
+            foreach (var payload in payloads)
             {
-                foreach (var payload in payloads)
-                {
-                    CommandCodec.DropRepeatsFirst(payload);
-                }
+                CommandCodec.DropRepeatsFirst(payload);
             }
 
             var mayUseReserve = Disks == DiskCapacity.OnlyReserve;

@@ -13,11 +13,11 @@ internal sealed class BackupRevision(GroupStores stores, SpaceDirectory director
 {
     private static readonly TimeSpan AdvanceTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>The revision includes all acknowledged writes. Returns null if the groups share no order of revisions.</summary>
+    /// <summary>The revision includes all acknowledged writes. Returns null if the cluster has only group 0.</summary>
     /// <param name="lead">How far the revision lies ahead. Unless this is zero, <see cref="AdvanceAsync"/> must follow.</param>
     public async Task<ReadPoint?> ChooseAsync(IEnumerable<BackupGroup> groups, TimeSpan lead)
     {
-        if (!directory.Features.UsesClock)
+        if (!directory.Features.HasGroups)
         {
             return null;
         }

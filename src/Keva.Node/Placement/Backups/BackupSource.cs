@@ -84,7 +84,7 @@ internal sealed class BackupSource(
 
     private const int Attempts = 5;
 
-    // How far ahead the revision of each try lies (see BackupRevision). Members of release 0.5 can serve only the first try.
+    // How far ahead the revision of each try lies (see BackupRevision).
     private static readonly TimeSpan[] LeadTimes =
         [TimeSpan.Zero, TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(6)];
 

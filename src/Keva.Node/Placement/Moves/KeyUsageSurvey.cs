@@ -1,12 +1,9 @@
 using Akka.Hosting;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Remoting;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
-using Keva.Node.Routing.Legacy;
 using Keva.Node.State;
-using Keva.Store.Commands;
 
 namespace Keva.Node.Placement.Moves;
 
@@ -25,43 +22,19 @@ internal sealed class KeyUsageSurvey(IReadOnlyActorRegistry actors, ClusterViewH
 
     private bool ServesEtcd => servesEtcd || views.Current.Members.Any(member => member.EtcdUrl.Length > 0);
 
-    /// <summary>Leaves out silent nodes and older releases.</summary>
-    public async Task<KevaFailure?> ValidateNewSpaceAsync(byte[] prefix)
-    {
-        if (ServesEtcd)
-        {
-            return new KevaFailure(
-                KevaError.PreconditionFailed,
-                "The cluster serves etcd's clients, and they would lose these keys and every range that overlaps them. Nothing was done. "
-                + "To create the space anyway, add --force (in HTTP: ?force=true).");
-        }
-
-        if (views.Current.CommandVersion >= CommandVersions.OneOrder)
-        {
-            return null;
-        }
-
-        var members = views.Current.Members.Where(member => member.Capabilities?.HasFlag(NodeAbilities.WatchCount) == true).ToArray();
-        var counts = await Task.WhenAll(members.Select(member => AskAsync(member, new CountWatches(prefix), new WatchCount(0))));
-        var watched = members.Zip(counts).Where(one => one.Second.Count > 0).Select(one => $"{one.Second.Count} on {one.First.Name}");
-        return string.Join(", ", watched) is { Length: > 0 } places
-            ? new KevaFailure(
-                KevaError.PreconditionFailed,
-                $"The space would end watches of a shorter prefix, whose programs cannot follow several Raft groups: {places}. Nothing was "
-                + "done. Run keva cluster upgrade first, or let the programs watch with groups=all. To end the watches, add --force (in "
-                + "HTTP: ?force=true).")
-            : null;
-    }
+    public KevaFailure? ValidateNewSpace() => ServesEtcd
+        ? new KevaFailure(
+            KevaError.PreconditionFailed,
+            "The cluster serves etcd's clients, and they would lose these keys and every range that overlaps them. Nothing was done. "
+            + "To create the space anyway, add --force (in HTTP: ?force=true).")
+        : null;
 
     /// <summary>Collects each node's <see cref="KeyUsage"/>, and the keys that belong to sessions now. This node must serve.</summary>
     public async Task<ClusterKeyUsage> RunAsync()
     {
         var view = views.Current;
         var members = view.Members.Where(member => view.IsMember(member.Id)).ToArray();
-        var unable = view.UpgradeBlockers(CommandVersions.Layouts);
-        var reports = await Task.WhenAll(members.Select(member => unable.Contains(member.Name, StringComparer.Ordinal)
-            ? Task.FromResult(NoAnswer)
-            : AskAsync(member, AskKeyUsage.Instance, NoAnswer)));
+        var reports = await Task.WhenAll(members.Select(AskAsync));
 
         // If the store does not answer, the mover still stops at such a key.
         var bound = new KeyUsage();
@@ -79,7 +52,7 @@ internal sealed class KeyUsageSurvey(IReadOnlyActorRegistry actors, ClusterViewH
             ServesEtcd);
     }
 
-    private Task<T> AskAsync<T>(MemberView member, object request, T noAnswer) => actors.TryGet<ForwarderActor>(out var others)
-        ? others.AskLightly(new AskMember(member.Id, request), Timeout, clock, inTurn: false, _ => noAnswer)
-        : Task.FromResult(noAnswer);
+    private Task<KeyUsageReport> AskAsync(MemberView member) => actors.TryGet<ForwarderActor>(out var others)
+        ? others.AskLightly(new AskMember(member.Id, AskKeyUsage.Instance), Timeout, clock, inTurn: false, _ => NoAnswer)
+        : Task.FromResult(NoAnswer);
 }

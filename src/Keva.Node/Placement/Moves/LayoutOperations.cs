@@ -14,8 +14,7 @@ using Keva.Store.Layouts;
 namespace Keva.Node.Placement.Moves;
 
 /// <summary>Plans and stores where an operator wants the keys. The <see cref="Mover"/> then moves the keys.</summary>
-internal sealed class LayoutOperations(
-    GroupStores stores, SpaceDirectory directory, ClusterUpgrade upgrade, Func<Task<ClusterKeyUsage>> survey, TimeProvider clock)
+internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory directory, Func<Task<ClusterKeyUsage>> survey, TimeProvider clock)
 {
     private const string Leases = "akka-lease/";
 
@@ -45,9 +44,6 @@ internal sealed class LayoutOperations(
             return (null, HasEtcdClients);
         }
 
-        // With one order of revisions, watches follow spread keys.
-        var isOrdered = View.UpgradeBlockers(CommandVersions.OneOrder).Count == 0;
-        use = use with { Uses = [.. use.Uses.Where(one => !isOrdered || one.Reason != KeepReason.Watches)] };
         var rules = table.Layout.Rules;
         var replicas = request.Replicas ?? ReplicasOfParts(table);
         var parts = request.Parts ?? PartCount.For(View.Health.Members.Count, replicas, rules.Parts);
@@ -58,7 +54,7 @@ internal sealed class LayoutOperations(
         var wanted = kept.Any(one => one.Prefix == request.Prefix)
             ? rules
             : LayoutPlanner.Spread(rules, request.Prefix, together, parts, kept.Select(one => one.Prefix));
-        var (plan, failure) = await ApplyAsync(table, new WantedLayout(wanted, replicas) { IsOrdered = isOrdered }, request.IsDryRun);
+        var (plan, failure) = await ApplyAsync(table, new WantedLayout(wanted, replicas), request.IsDryRun);
         var sizes = new MoveEstimate(stores, table, View);
         var measured = new List<KeptPrefixModel>();
         foreach (var (prefix, reason) in plan is null ? [] : kept)
@@ -134,7 +130,7 @@ internal sealed class LayoutOperations(
             KeysToMove = estimate.Keys,
             BytesToMove = estimate.Bytes,
             LargeStem = estimate.LargeStem,
-            SpansGroups = view.CommandVersion >= CommandVersions.Rounds,
+            SpansGroups = true,
             Nodes = estimate.Nodes,
             FailuresSurvivedBefore = view.EvaluateSpaces().Select(space => space.Spare).Append(view.Health.Spare).Min(),
             FailuresSurvivedAfter = spares.Append(view.Health.Spare).Min(),
@@ -142,8 +138,7 @@ internal sealed class LayoutOperations(
         var failure = ValidatePlan(table, change, plan) ?? (request.IgnoresCapacity ? null : ValidateCapacity(plan));
         if (failure is null && plan.Changes && !isDryRun)
         {
-            failure = await upgrade.RaiseAsync(request.IsOrdered ? CommandVersions.OneOrder : CommandVersions.Layouts)
-                ?? await CommitAsync(change with { KeysToMove = estimate.Keys });
+            failure = await CommitAsync(change with { KeysToMove = estimate.Keys });
         }
 
         return (failure is null ? plan : null, failure);

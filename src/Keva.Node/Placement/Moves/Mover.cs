@@ -44,11 +44,8 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     private Home? answering;
     private string? obstacle;
 
-    /// <summary>Returns how long an emptied group stays, so that watches can still read its last changes.</summary>
-    public Func<TimeSpan> EmptyRetention { get; init; } = static () => TimeSpan.Zero;
-
-    /// <summary>Returns whether the cluster's command version lets the keys of sessions move.</summary>
-    public Func<bool> MovesSessions { get; init; } = static () => false;
+    /// <summary>How long an emptied group stays, so that watches can still read its last changes.</summary>
+    public TimeSpan EmptyRetention { get; init; }
 
     /// <summary>When to call <see cref="Tick"/> again; null if only an answer or a change in the cluster can give work.</summary>
     public TimeSpan? NextTick
@@ -158,7 +155,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
         }
     }
 
-    private bool HasLongBeenEmpty(Space space) => emptySince.TryGetValue(space.Group, out var since) && now - since >= EmptyRetention();
+    private bool HasLongBeenEmpty(Space space) => emptySince.TryGetValue(space.Group, out var since) && now - since >= EmptyRetention;
 
     private bool AreHealthy(SpaceTable table, Slice pending)
     {
@@ -229,7 +226,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
 
     private void Replace(Layout layout, Layout next, MovedSessions[]? sessions = null, Action? then = null) =>
         requests.Write(
-            [(RaftGroup.MainName, new LayoutChange.Replace(layout.Number, next) { Sessions = MovesSessions() ? sessions : null })],
+            [(RaftGroup.MainName, new LayoutChange.Replace(layout.Number, next) { Sessions = sessions })],
             _ => then?.Invoke(),
             outcome =>
             {

@@ -22,8 +22,7 @@ internal sealed class MoverActor : ReceiveActor, IWithTimers
         var pageBytes = (int)Math.Min(setup.Raft.MaxAppendBytes, MaxPageBytes);
         mover = new Mover(requests, pageBytes, space => health.Evaluate(space, setup.Views.Current).HasMajority == true)
         {
-            MovesSessions = () => setup.Directory.Features.HasRounds,
-            EmptyRetention = () => setup.Directory.Features.HasOneOrder ? setup.Groups.Store.EmptyGroupLifetime : TimeSpan.Zero,
+            EmptyRetention = setup.Groups.Store.EmptyGroupLifetime,
         };
         Receive<CheckSpace>(_ => Tick());
         Receive<MoverAnswer>(answer =>

@@ -9,9 +9,6 @@ internal sealed record WantedLayout(LayoutRules Rules, int Replicas)
     /// <summary>Whether the existing parts get this number of replicas, too.</summary>
     public bool SetsParts { get; init; } = true;
 
-    /// <summary>Whether the groups must share one order of revisions, which needs a higher command version than the move.</summary>
-    public bool IsOrdered { get; init; }
-
     /// <summary>Whether to begin although the estimate exceeds a node's limit.</summary>
     public bool IgnoresCapacity { get; init; }
 }

@@ -55,13 +55,12 @@ internal sealed class PlacementGuard(SpaceDirectory directory, ClusterViewHolder
     /// <summary>Whether the table supports the decision of the node that has asked for the removal.</summary>
     public static bool MayRemove(SpaceTable table, ClusterConfiguration cluster, NodeId member)
     {
-        bool IsRecorded(Space space) => PossibleVoters.AreRecorded(space, cluster.CommandVersion);
         var spaces = table.All.Where(space => !space.IsEnding && table.RefillOf(space) is null).ToArray();
         var held = spaces.Where(space => PossibleVoters.Include(space, member)).ToArray();
         if (table.Marks.Where(one => one.Node == member.Value).Cast<LeavingMark?>().FirstOrDefault() is not { } mark)
         {
             // The removal has begun before the first space, or was cancelled.
-            return held.Length == 0 && spaces.All(space => space.IsAsFounded || IsRecorded(space));
+            return held.Length == 0 && spaces.All(PossibleVoters.AreRecorded);
         }
 
         if (mark.AbandonsSpaces)
@@ -71,7 +70,7 @@ internal sealed class PlacementGuard(SpaceDirectory directory, ClusterViewHolder
 
         // The node has checked the spaces after it wrote the mark. A rebuilt space has the index 0, and revisions of its own.
         var isNewer = held.Any(space => space.Start.Index > 0 && space.Start.Revision > mark.Revision);
-        return !isNewer && held.Where(IsRecorded).SelectMany(PossibleVoters.SetsOf).All(KeepsMajority);
+        return !isNewer && held.Where(PossibleVoters.AreRecorded).SelectMany(PossibleVoters.SetsOf).All(KeepsMajority);
 
         bool KeepsMajority(ImmutableArray<NodeId> voters) =>
             !voters.Contains(member) || voters.Count(voter => voter != member && cluster.Find(voter) is not null) > voters.Length / 2;

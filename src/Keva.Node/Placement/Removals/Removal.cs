@@ -187,21 +187,21 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
         var atStake = spaces.Where(space => space.Needs(member.Id, table.Leaving.Select(id => new NodeId(id)))).ToArray();
         if (request.AbandonsSpaces)
         {
-            return MarkOr(view, table, member, new RemovalStep.Remove(member.Id, [.. atStake.Select(space => space.Prefix)]));
+            return MarkOr(table, member, new RemovalStep.Remove(member.Id, [.. atStake.Select(space => space.Prefix)]));
         }
 
         var needing = atStake.Where(space => space.IsOn(member.Id)).ToArray();
         var changing = spaces.Where(space => space.Possible is null && UnrecordedVoters.MayNeed(space, table, member)).ToArray();
         if (needing.Length == 0 && changing.Length > 0)
         {
-            return MarkOr(view, table, member, WaitOr(mayWait, UnderWay(
+            return MarkOr(table, member, WaitOr(mayWait, UnderWay(
                 $"The members of {NamesOf(changing)} are changing, or are not known",
                 "Repeat the request. If a space has no majority, repair that space first: see keva cluster status." + CancelHint(member))));
         }
 
         if (needing.Length == 0 && (held.Length == 0 || request.Force || member.Status == MemberStatus.Failed))
         {
-            return MarkOr(view, table, member, new RemovalStep.Remove(member.Id, []));
+            return MarkOr(table, member, new RemovalStep.Remove(member.Id, []));
         }
 
         var stopped = needing.Where(space => space.HasMajority == false).ToArray();
@@ -240,7 +240,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
             var rest = SpacePlacement.Shrink(view, space, member.Id);
             if (rest.Voters.Count(id => view.FindMember(id)!.Standing == MemberStanding.Serves) > rest.Voters.Length / 2)
             {
-                return MarkOr(view, table, member, new RemovalStep.Write(SpaceChanges.Move(space, rest)));
+                return MarkOr(table, member, new RemovalStep.Write(SpaceChanges.Move(space, rest)));
             }
         }
 
@@ -248,7 +248,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
             ? WaitOr(mayWait, new KevaFailure(
                 KevaError.QuorumAtRisk,
                 $"Without '{member.Name}', {names} would have no majority, and no other node can take the replica. The node stays."))
-            : MarkOr(view, table, member, WaitOr(mayWait, UnderWay(
+            : MarkOr(table, member, WaitOr(mayWait, UnderWay(
                 string.Create(
                     CultureInfo.InvariantCulture, $"The replicas of '{member.Name}' are moving to other nodes; {held.Length} left"),
                 "Repeat the request until none is." + CancelHint(member))));
@@ -257,7 +257,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
     private static KevaFailure UnderWay(string progress, string advice) =>
         new(KevaError.ChangeUnderWay, $"{progress}. {advice}") { Progress = progress };
 
-    private RemovalStep MarkOr(ClusterView view, SpaceTable table, MemberView member, RemovalStep step)
+    private RemovalStep MarkOr(SpaceTable table, MemberView member, RemovalStep step)
     {
         if (marked == member.Id)
         {
@@ -267,6 +267,6 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
         marked = member.Id;
         var isMarkedForGood = table.Marks.Any(mark => mark.Node == member.Id.Value && !mark.Expires);
         TimeSpan? lifetime = request.IsUnattended && !isMarkedForGood ? UnattendedMarkLifetime : null;
-        return new RemovalStep.Write(SpaceChanges.Mark(member.Id, view.CommandVersion, request.AbandonsSpaces, lifetime));
+        return new RemovalStep.Write(SpaceChanges.Mark(member.Id, request.AbandonsSpaces, lifetime));
     }
 }

@@ -7,7 +7,7 @@ using Keva.Store;
 namespace Keva.Node.Placement.Removals;
 
 /// <summary>
-/// The rule for a space whose <see cref="PossibleVoters"/> are not recorded, as below command version 11. It guesses the voters from the
+/// The rule for a space whose <see cref="PossibleVoters"/> are not recorded, as after a recovery. It guesses the voters from the
 /// replicas' reports, which may be seconds old. So a space that does not report blocks the removal of any running member.
 /// </summary>
 internal static class UnrecordedVoters

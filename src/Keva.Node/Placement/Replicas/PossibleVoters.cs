@@ -3,7 +3,6 @@ using System.Collections.Immutable;
 using Keva.Node.Routing;
 using Keva.Raft;
 using Keva.Store;
-using Keva.Store.Commands;
 
 namespace Keva.Node.Placement.Replicas;
 
@@ -14,11 +13,7 @@ namespace Keva.Node.Placement.Replicas;
 /// </summary>
 internal static class PossibleVoters
 {
-    /// <summary>Whether the cluster may record possible voters. An older release could not read such a record.</summary>
-    public static bool AreEnabled(int commandVersion) => commandVersion >= CommandVersions.PossibleVoters;
-
-    public static bool AreRecorded(Space space, int commandVersion) =>
-        space.EarlierTargets is not null || (space.IsAsFounded && AreEnabled(commandVersion));
+    public static bool AreRecorded(Space space) => space.EarlierTargets is not null || space.IsAsFounded;
 
     /// <summary>The sets that the table names. Unless <see cref="AreRecorded"/>, the space may have further voters.</summary>
     public static IEnumerable<ImmutableArray<NodeId>> SetsOf(Space space)
@@ -38,9 +33,9 @@ internal static class PossibleVoters
     public static bool Include(Space space, NodeId node) => SetsOf(space).Any(voters => voters.Contains(node));
 
     /// <summary>The <see cref="Space.EarlierTargets"/> after a new target has replaced the current one.</summary>
-    public static byte[]? AfterNewTarget(Space space, int commandVersion)
+    public static byte[]? AfterNewTarget(Space space)
     {
-        if (!AreRecorded(space, commandVersion))
+        if (!AreRecorded(space))
         {
             return null;
         }

@@ -16,9 +16,6 @@ namespace Keva.Node.Placement.Replicas;
 /// </summary>
 internal static class SpaceChanges
 {
-    // Below command version 11, the leader deletes an old mark much earlier (LeavingMarkExpiry). A leader of release 332313e does not.
-    private const long MarkMilliseconds = 24 * 60 * 60 * 1000;
-
     /// <summary>
     /// Sets the members that the space should have, unless a new one is about to leave. The space's leader then changes the group's members
     /// to match.
@@ -28,20 +25,18 @@ internal static class SpaceChanges
         var order = Replace(space, space with
         {
             Wanted = ClusterConfigurationCodec.Encode(wanted),
-            EarlierTargets = PossibleVoters.AfterNewTarget(space, wanted.CommandVersion),
+            EarlierTargets = PossibleVoters.AfterNewTarget(space),
         });
         var newcomers = wanted.Voters.Except(SpaceMembers.Possible(space));
         return order with { If = order.If.AddRange(newcomers.Select(id => Condition.RevisionIs(SystemKeys.LeavingMember(id.Value), 0))) };
     }
 
     /// <summary>Records that the space's Raft group now has the wanted members, and that no leader will follow an earlier target.</summary>
-    /// <param name="space">The space.</param>
-    /// <param name="recordsVoters">Whether the record keeps the <see cref="PossibleVoters"/> from now on, if it does not yet.</param>
-    public static Transaction Settle(Space space, bool recordsVoters = false) => Replace(space, space with
+    public static Transaction Settle(Space space) => Replace(space, space with
     {
         Configuration = space.Wanted,
         HasMoved = space.HasMoved || !space.IsSettled,
-        EarlierTargets = recordsVoters || space.EarlierTargets is not null ? [] : null,
+        EarlierTargets = [],
     });
 
     /// <summary>Begins to delete the space.</summary>
@@ -55,18 +50,16 @@ internal static class SpaceChanges
     /// Removes the space from the table of spaces, once the space's Raft group has stopped serving requests. The space's prefix then
     /// belongs to group 0 again. <paramref name="lastRevision"/> must be at least the highest revision that the space has used.
     /// </summary>
-    public static Transaction Drop(Space space, long lastRevision) =>
-        new([IfUnchanged(space)], [TransactionStep.DropSpace(space.Prefix, lastRevision), DeleteRefill(space)], []);
-
-    /// <summary>Drops a space whose revisions are ordered across groups, and records from which revision watches can skip it.</summary>
-    /// <param name="unchangedAfter">A revision after which the group has changed no key; null if keys vanish with the group.</param>
+    /// <param name="unchangedAfter">
+    /// A revision after which the group has changed no key, so that watches can skip the group; null if keys vanish with the group.
+    /// </param>
     public static Transaction Drop(Space space, long lastRevision, long? unchangedAfter)
     {
         var key = SystemKeys.EmptiedGroup(space.Prefix.Span);
         var value = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(value, unchangedAfter ?? 0);
-        var drop = Drop(space, lastRevision);
-        return drop with { Then = drop.Then.Add(unchangedAfter is null ? TransactionStep.Delete(key) : TransactionStep.Set(key, value)) };
+        var note = unchangedAfter is null ? TransactionStep.Delete(key) : TransactionStep.Set(key, value);
+        return new([IfUnchanged(space)], [TransactionStep.DropSpace(space.Prefix, lastRevision), DeleteRefill(space), note], []);
     }
 
     /// <summary>
@@ -139,25 +132,16 @@ internal static class SpaceChanges
         [TransactionStep.Set(SystemKeys.Space(space.Prefix.Span), (space with { HasMoved = true }).Encode()), DeleteRefill(space)],
         []);
 
-    /// <summary>Marks a member as about to leave. Below command version 11, the mark expires if nobody renews it.</summary>
-    /// <param name="lifetime">If this is not null, the mark expires after this time in any version.</param>
-    public static Transaction Mark(NodeId member, int commandVersion, bool abandonsSpaces = false, TimeSpan? lifetime = null)
+    /// <summary>Marks a member as about to leave.</summary>
+    /// <param name="lifetime">If this is not null, the mark expires after this time.</param>
+    public static Transaction Mark(NodeId member, bool abandonsSpaces = false, TimeSpan? lifetime = null)
     {
         byte[] value = abandonsSpaces ? [1] : [];
         var mark = TransactionStep.Set(SystemKeys.LeavingMember(member.Value), value);
-        if (lifetime is { } time)
-        {
-            return Transaction.Of(mark with { TimeToLive = (long)time.TotalMilliseconds });
-        }
-
-        return Transaction.Of(PossibleVoters.AreEnabled(commandVersion) ? mark : mark with { TimeToLive = MarkMilliseconds });
+        return Transaction.Of(lifetime is { } time ? mark with { TimeToLive = (long)time.TotalMilliseconds } : mark);
     }
 
     public static Transaction Unmark(NodeId member) => Transaction.Of(TransactionStep.Delete(SystemKeys.LeavingMember(member.Value)));
-
-    /// <summary>Deletes the mark, unless a new request has renewed it.</summary>
-    public static Transaction Expire(LeavingMark mark) =>
-        Unmark(new NodeId(mark.Node)) with { If = [Condition.RevisionIs(SystemKeys.LeavingMember(mark.Node), mark.Revision)] };
 
     /// <summary>
     /// The last transaction in the space's own Raft group. It copies the space's record from the table of spaces into that group. If a Raft

@@ -36,7 +36,7 @@ internal sealed class SpaceHealthMonitor(SpaceDirectory directory, Func<TimeSpan
             EvaluatedBy = heard.EvaluatedBy,
         };
         var isUpToDate = replicas is { HasLeader: true, HasMajority: true };
-        var isRecorded = refill is null && PossibleVoters.AreRecorded(space, view.CommandVersion);
+        var isRecorded = refill is null && PossibleVoters.AreRecorded(space);
         var planned = refill is null ? PlannedHealth(SpaceMembers.Wanted(space), replicas, view) : null;
         var seemsMoved = refill is null && !space.IsSettled && planned is null;
         return new SpaceHealth(Encoding.UTF8.GetString(space.Prefix.Span), space.Group, replicas)

@@ -38,16 +38,11 @@ internal sealed class SpaceOperations(IKeyStore cluster, IKeyStore store, SpaceD
     // The first read may time out while the members start their replicas, so this leaves time for more reads.
     private static readonly TimeSpan FirstElection = TimeSpan.FromSeconds(15);
 
-    // The keys of Akka.Cluster's leases belong to sessions. Without rounds, only group 0 can have such keys.
-    private static readonly byte[] Leases = Encoding.UTF8.GetBytes("akka-lease/");
-
     private readonly EmptiedSpaces emptied = new(cluster, store, directory, clock);
 
     public required GroupStores Groups { get; init; }
 
     public required KeyUsageSurvey Uses { get; init; }
-
-    public required ClusterUpgrade Upgrade { get; init; }
 
     public required ReplicaBarrier Barrier { get; init; }
 
@@ -57,7 +52,7 @@ internal sealed class SpaceOperations(IKeyStore cluster, IKeyStore store, SpaceD
     /// <summary>
     /// Creates the space if it does not exist, and waits until its replicas serve. Returns null on success; otherwise the error.
     /// </summary>
-    /// <param name="force">Whether to create the space even if it ends watches, or takes keys from etcd's clients.</param>
+    /// <param name="force">Whether to create the space even if it takes keys from etcd's clients.</param>
     /// <param name="movesKeys">Whether existing keys move into the space. The move continues after this method has returned.</param>
     public async Task<KevaFailure?> CreateAsync(byte[] prefix, bool force, bool movesKeys, int replicas)
     {
@@ -76,14 +71,14 @@ internal sealed class SpaceOperations(IKeyStore cluster, IKeyStore store, SpaceD
         }
 
         var refusal = ValidatePrefix(prefix)
-            ?? (force ? null : await Uses.ValidateNewSpaceAsync(prefix))
+            ?? (force ? null : Uses.ValidateNewSpace())
             ?? await emptied.RemoveBlockingAsync(prefix, movesKeys);
         if (refusal is not null)
         {
             return refusal;
         }
 
-        // A move needs a higher command version, so use one only if keys may have to move. Group 0 refuses a space inside another one.
+        // Use a move only if keys may have to move. Group 0 refuses a space inside another one.
         var isInSpace = directory.Table.Overlapping(prefix).Any(space => space.Name != name || space.IsEnding);
         var isEmptied = FindExactly(prefix) is { IsEnding: false };
         var needsMove = movesKeys || isEmptied || replicas != Space.DefaultReplicas
@@ -93,11 +88,6 @@ internal sealed class SpaceOperations(IKeyStore cluster, IKeyStore store, SpaceD
 
     private async Task<KevaFailure?> CreateEmptyAsync(byte[] prefix)
     {
-        if (await AllowSpacesAsync() is { } refusal)
-        {
-            return refusal;
-        }
-
         await new Founders(cluster, directory, clock).WaitAsync(Space.DefaultReplicas);
         if (SpacePlacement.Choose(cluster.View, directory.Table) is not { } founders)
         {
@@ -261,9 +251,7 @@ internal sealed class SpaceOperations(IKeyStore cluster, IKeyStore store, SpaceD
         // The last revision of the space is unknown. But group 0 takes over the prefix, and must continue with revisions that are higher
         // than any revision of the space. So group 0's revision jumps far ahead, as it does after a backup is restored.
         var revision = RestoredRevision.After(Math.Max(space.Start.Revision, directory.Revisions.Now), clock.GetUtcNow());
-        var outcome = await cluster.TransactAsync(directory.Features.HasOneOrder
-            ? SpaceChanges.Drop(space, revision, unchangedAfter: space.IsPart ? revision : null)
-            : SpaceChanges.Drop(space, revision));
+        var outcome = await cluster.TransactAsync(SpaceChanges.Drop(space, revision, unchangedAfter: space.IsPart ? revision : null));
         return outcome.Error ?? ValidateChanged(outcome);
     }
 
@@ -305,10 +293,8 @@ internal sealed class SpaceOperations(IKeyStore cluster, IKeyStore store, SpaceD
         return outcome.Error ?? ValidateChanged(outcome);
     }
 
-    /// <summary>
-    /// Checks the prefix of a new space, and prepares the cluster for spaces. Returns null on success; otherwise the error.
-    /// </summary>
-    public async Task<KevaFailure?> PrepareAsync(byte[] prefix) => ValidatePrefix(prefix) ?? await AllowSpacesAsync()
+    /// <summary>Checks the prefix of a new space, and removes emptied spaces that are in its way. Returns null on success.</summary>
+    public async Task<KevaFailure?> PrepareAsync(byte[] prefix) => ValidatePrefix(prefix)
         ?? (directory.Table.Layout.StaysInMain(KeyInterval.ForPrefix(prefix))
             ? await emptied.RemoveBlockingAsync(prefix, mayHaveKeys: false)
             : null);
@@ -338,14 +324,6 @@ internal sealed class SpaceOperations(IKeyStore cluster, IKeyStore store, SpaceD
                 + $"It ends with a slash, such as cache/, and has at most {MaxPrefixBytes} bytes.");
         }
 
-        if (!directory.Features.HasRounds && (Leases.AsSpan().StartsWith(prefix) || prefix.AsSpan().StartsWith(Leases)))
-        {
-            return new KevaFailure(
-                KevaError.BadRequest,
-                "The keys under 'akka-lease/' are deleted when their session ends. Keys in a space cannot belong to a session "
-                + "until you run keva cluster upgrade.");
-        }
-
         if (directory.Table.VersionRules.Overlapping(prefix).FirstOrDefault() is { } versioned)
         {
             return KeepsVersions(versioned);
@@ -354,11 +332,5 @@ internal sealed class SpaceOperations(IKeyStore cluster, IKeyStore store, SpaceD
         return directory.Table.All.Length >= MaxSpaces
             ? new KevaFailure(KevaError.BadRequest, $"The cluster has {MaxSpaces} spaces already, and can have no more.")
             : null;
-    }
-
-    private async Task<KevaFailure?> AllowSpacesAsync()
-    {
-        var needed = CommandVersions.Of(CommandKind.SpaceTransaction);
-        return cluster.View.CommandVersion >= needed ? null : await Upgrade.RaiseAsync(needed);
     }
 }

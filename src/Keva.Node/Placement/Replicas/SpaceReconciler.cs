@@ -41,12 +41,6 @@ internal sealed class SpaceReconciler(
     private const int TicksBeforeRemoval = 3;
 
     /// <summary>
-    /// After a space is deleted, group 0 takes over its prefix, and continues with revisions this far above the space's last revision. So a
-    /// later change never gets a revision that a client has already seen in the space.
-    /// </summary>
-    private const long RevisionsAfterEnd = 1_000_000;
-
-    /// <summary>
     /// The leadership goes to the preferred member only after that member has been healthy for this many calls of <see cref="Tick"/> in a
     /// row.
     /// </summary>
@@ -155,7 +149,7 @@ internal sealed class SpaceReconciler(
         var isUnchanged = message.RecordRevision == Space.RecordRevision && SpaceReconfiguration.Next(LeaderState()) is SpaceAction.Settle;
         if (message.Outcome.Error is null && LeadsIn(message.Term) && isUnchanged)
         {
-            WriteToCluster(SpaceChanges.Settle(Space, PossibleVoters.AreEnabled(setup.Views.Current.CommandVersion)));
+            WriteToCluster(SpaceChanges.Settle(Space));
         }
     }
 
@@ -172,12 +166,6 @@ internal sealed class SpaceReconciler(
 
     private Transaction DropAfter(long end, SpaceTable own)
     {
-        if (!setup.Directory.Features.HasOneOrder)
-        {
-            // The group refuses requests now, but its keys still expire, and a node of an older release shows that to watchers.
-            return SpaceChanges.Drop(Space, end + RevisionsAfterEnd);
-        }
-
         // Keys leave a group only after it has closed them with a layout.
         var isEmptied = !setup.Directory.Table.Layout.Groups.Contains(Name, StringComparer.Ordinal);
         return SpaceChanges.Drop(Space, end, isEmptied ? own.LayoutRevision : null);
@@ -215,7 +203,6 @@ internal sealed class SpaceReconciler(
         Removed = removed,
         HasConfiguration = member => views.Current.FindMember(member)?.HasConfiguration == true,
         IsLastResort = member => views.Current.FindMember(member)?.IsLastResort == true,
-        CommandVersion = setup.Views.Current.CommandVersion,
     };
 
     private bool LeadsIn(Term term) => views.Current is var view && view.Leader == self && view.Term == term;

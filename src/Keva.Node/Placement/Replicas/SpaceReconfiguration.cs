@@ -32,12 +32,8 @@ internal sealed record SpaceLeaderState(
     /// <summary>Whether a member should lead only if no other can, because of a handicap or a wrong clock.</summary>
     public Func<NodeId, bool> IsLastResort { get; init; } = static _ => false;
 
-    /// <summary>The command version of the main Raft group.</summary>
-    public int CommandVersion { get; init; }
-
-    /// <summary>Whether the table names the wanted voters as the only possible ones, as far as its format allows.</summary>
-    public bool IsRecorded => Space is { IsSettled: true, EarlierTargets: null or [] }
-        && (PossibleVoters.AreRecorded(Space, CommandVersion) || !PossibleVoters.AreEnabled(CommandVersion));
+    /// <summary>Whether the table names the wanted voters as the only possible ones.</summary>
+    public bool IsRecorded => Space is { IsSettled: true, EarlierTargets: null or [] } && PossibleVoters.AreRecorded(Space);
 }
 
 /// <summary>What the leader of a space does next.</summary>

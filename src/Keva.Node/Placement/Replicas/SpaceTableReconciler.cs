@@ -1,5 +1,4 @@
 using Keva.Node.Base;
-using Keva.Node.Placement.Removals;
 using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -9,8 +8,6 @@ namespace Keva.Node.Placement.Replicas;
 /// <summary>Decides the next change that this node writes to the table of spaces. Most changes are up to the leader of group 0.</summary>
 internal sealed class SpaceTableReconciler(SpaceReplicaSetup setup, SpaceHealthMonitor health)
 {
-    private readonly LeavingMarkExpiry marks = new();
-
     private readonly SpacePlacement placement = new(setup.ReplaceAfter)
     {
         IsStuck = space => health.Evaluate(space, setup.Views.Current).HasMajority == false,
@@ -25,16 +22,10 @@ internal sealed class SpaceTableReconciler(SpaceReplicaSetup setup, SpaceHealthM
             return SpaceChanges.FinishRefill(filled, table.RefillOf(filled)!);
         }
 
-        var expired = PossibleVoters.AreEnabled(view.CommandVersion) ? null : marks.FindExpired(table, setup.Now());
         if (view.Leader != setup.Identity.Self)
         {
             placement.Reset();
             return null;
-        }
-
-        if (expired is { } mark)
-        {
-            return SpaceChanges.Expire(mark);
         }
 
         if (placement.Next(view, table, setup.Now()) is var (space, wanted))

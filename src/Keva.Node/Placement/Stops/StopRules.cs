@@ -2,7 +2,6 @@ using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Raft.Messages;
-using Keva.Store.Commands;
 
 namespace Keva.Node.Placement.Stops;
 
@@ -43,14 +42,8 @@ internal static class StopRules
     public static bool NeedsNoPermit(ClusterView view) => view.EvaluateAll().MayStop
         .Any(member => member.Id == view.Self && member.Standing is MemberStanding.DiskFull or MemberStanding.DiskStalls);
 
-    /// <summary>A holder that has gone back to release 1.1 does not count once it serves, because it never returns its permit.</summary>
-    public static MemberView? FindOtherHolder(ClusterView view, StopRecords records, string asking)
-    {
-        return view.Members.FirstOrDefault(member => member.Name == records.Holder && member.Name != asking && !ServesOldRelease(member));
-
-        static bool ServesOldRelease(MemberView member) =>
-            member is { Standing: MemberStanding.Serves, CommandVersion: > CommandVersions.First and < CommandVersions.Authors };
-    }
+    public static MemberView? FindOtherHolder(ClusterView view, StopRecords records, string asking) =>
+        view.Members.FirstOrDefault(member => member.Name == records.Holder && member.Name != asking);
 
     /// <summary>Whether every running member waits for a shutdown.</summary>
     /// <param name="since">Requests below this revision do not count.</param>

@@ -200,11 +200,6 @@ internal sealed class ChangeArchiver(BackupSettings settings, BackupPorts ports,
 
     private async Task<Chain> BeginChainAsync(long backup)
     {
-        if (source.Obstacle is { } obstacle)
-        {
-            throw new IOException(obstacle);
-        }
-
         var first = new ChangeFileName(folder!.Owner, backup, ports.NewChainId(), Number: 1, IsFinished: false);
         var writer = new ChainWriter(directory, first, MakeRoomAsync, clock);
         var collector = new ChangeCollector(source, writer, new LeftOutPrefixes(settings.ChangesWithout), () => Now);

@@ -26,11 +26,6 @@ internal sealed class ChangeSource(
     /// <summary>Rises with each step of a move.</summary>
     public long LayoutNumber => directory.Table.Layout.Number;
 
-    /// <summary>Why no chain can begin; null if one can.</summary>
-    public string? Obstacle => directory.Features.HasOneOrder
-        ? null
-        : "the cluster's Raft groups have no common order of revisions. Run keva cluster upgrade";
-
     /// <summary>The members that run a release without change feeds.</summary>
     public IEnumerable<string> OlderMembers => views.Current.Members
         .Where(member => member.Capabilities?.HasFlag(NodeAbilities.ChangeFeeds) == false)

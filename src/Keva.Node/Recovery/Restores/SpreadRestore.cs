@@ -24,9 +24,6 @@ internal sealed class SpreadRestore(
     private static readonly KevaFailure InDoubt = new(
         KevaError.PreconditionFailed, "The cluster is being recovered, so nothing was restored. Use a new, empty cluster.");
 
-    private static readonly KevaFailure LacksVersions = new(
-        KevaError.UpgradeNeeded, "The backup has versions of keys. Run keva cluster upgrade first. Nothing was restored.");
-
     private static readonly KevaFailure HasVersionRules = new(
         KevaError.PreconditionFailed,
         "The cluster has rules for versions, so it is not empty. Remove them with keva kv versions drop. Nothing was restored.");
@@ -60,7 +57,6 @@ internal sealed class SpreadRestore(
 
         return directory.Table.Layout switch
         {
-            _ when backup.Versioned is not null && groups.Main.View.CommandVersion < CommandVersions.Authors => LacksVersions,
             { IsInDoubt: true } => InDoubt,
             { Slice.IsRestore: true } closed => RestoreRun.ValidateResume(closed, backup),
             _ => await ValidateEmptyAsync() ?? await ApplyRulesAsync(backup),
@@ -111,8 +107,7 @@ internal sealed class SpreadRestore(
                 $"The space '{nested}' would be inside another one. Delete the spaces of this cluster first. Nothing was done.");
         }
 
-        var wanted = new WantedLayout(rules, replicas) { IsOrdered = backup.Ordered == true };
-        return (await layouts.ApplyAsync(table, wanted, isDryRun: false)).Failure
+        return (await layouts.ApplyAsync(table, new WantedLayout(rules, replicas), isDryRun: false)).Failure
             ?? (await directory.WaitUntilAsync(IsSettled, SettleTimeout, clock) ? null : NotSettled);
 
         bool IsSettled() => directory.Table.Layout is { IsSettled: true } layout && layout.Rules.IsSameAs(rules);

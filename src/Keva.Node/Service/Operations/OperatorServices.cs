@@ -44,14 +44,13 @@ internal sealed class OperatorServices
         Members = new ClusterService(setup.NodeActor, actors, Views, MembershipTimeout, clock, setup.OnLeft);
         Gossip = new GossipService(actors, setup.RequestTimeout, setup.Admission);
         Events = new ClusterEventService(actors.Get<HttpGatewayActor>(), setup.RequestTimeout);
-        Layouts = new LayoutOperations(groups, Directory, upgrade, setup.FindUses ?? uses.RunAsync, clock) { Barrier = barrier };
+        Layouts = new LayoutOperations(groups, Directory, setup.FindUses ?? uses.RunAsync, clock) { Barrier = barrier };
         Spaces = new SpaceOperations(groups.Main, keys, Directory, clock)
         {
             Barrier = barrier,
             Groups = groups,
             Layouts = Layouts,
             Uses = uses,
-            Upgrade = upgrade,
         };
         var dormant = new DormantReplicas(actors, setup.Checkpoints, clock);
         Replicas = new ReplicaInventory(groups.Main, Views, Directory, replicas, dormant, setup.Statistics.Store, NewestWriteAt);

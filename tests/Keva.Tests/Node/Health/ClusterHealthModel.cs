@@ -30,7 +30,8 @@ internal sealed class ClusterHealthModel(int nodes)
     /// <summary>The spaces whose reporting replica lags behind and knows no leader, each with the voters in that replica's log.</summary>
     public Dictionary<string, int[]> Lagging { get; } = [];
 
-    public int CommandVersion { get; init; } = CommandVersions.Layouts;
+    /// <summary>Whether the table lacks the possible voters of its spaces, as after a recovery.</summary>
+    public bool IsRecovered { get; init; }
 
     public SpaceTable Table => main.Machine.Spaces;
 
@@ -38,7 +39,7 @@ internal sealed class ClusterHealthModel(int nodes)
         "keva", null, Id(Up), $"host{Up}", Id(Up), new Term(1), 0, 0, true, null, false, [.. members.Select(ViewOf)])
     {
         Health = new ClusterHealth([.. members.Select(number => HealthOf(number))], [], hasLeader: true),
-        CommandVersion = CommandVersion,
+        CommandVersion = CommandVersions.Latest,
         SpaceEvaluator = view => [.. Table.All.Select(space => Evaluate(space, view))],
     };
 
@@ -50,6 +51,13 @@ internal sealed class ClusterHealthModel(int nodes)
     {
         var first = ClusterConfigurationCodec.Encode(SpacePlacement.Configure(View, voters.Select(Id)));
         Apply(Transaction.Of(TransactionStep.CreateSpace(Encoding.UTF8.GetBytes(prefix), first)));
+        if (IsRecovered)
+        {
+            // A record that was written again no longer proves that the founders are the only voters.
+            var space = Table.Named(prefix)!;
+            Apply(Transaction.Of(TransactionStep.Set(SystemKeys.Space(space.Prefix.Span), space.Encode())));
+        }
+
         return this;
     }
 

@@ -41,11 +41,11 @@ public sealed partial class OverallHealthTests
     });
 
     [Theory]
-    [InlineData(CommandVersions.Layouts)]
-    [InlineData(CommandVersions.PossibleVoters)]
-    public void The_former_voters_of_a_space_count_until_the_table_confirms_its_move(int commandVersion)
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_former_voters_of_a_space_count_until_the_table_confirms_its_move(bool isRecovered)
     {
-        var cluster = new ClusterHealthModel(5) { CommandVersion = commandVersion }.With("a/", 1, 2, 3).Removing(1);
+        var cluster = new ClusterHealthModel(5) { IsRecovered = isRecovered }.With("a/", 1, 2, 3).Removing(1);
         var space = cluster.Table.All[0];
         var wanted = SpacePlacement.Configure(cluster.View, [Id(2), Id(3), Id(4)]);
         var reportOfNewVoters = cluster.ReportOf(new ClusterHealthModel(5).With("a/", 2, 3, 4).Table.All[0]);

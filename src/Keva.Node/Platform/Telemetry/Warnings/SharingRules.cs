@@ -4,7 +4,6 @@ using Keva.Node.Platform.Memory;
 using Keva.Node.Platform.Usage;
 using Keva.Node.Remoting;
 using Keva.Node.Telemetry.Warnings;
-using Keva.Store.Commands;
 
 namespace Keva.Node.Platform.Telemetry.Warnings;
 
@@ -29,14 +28,9 @@ internal sealed class SharedLimitRule : IWarningRule
             return null;
         }
 
-        var lacksReserve = measurements.View.CommandVersion < CommandVersions.Authors
-            && near.Any(use => use.Name == LimitUse.IdempotencyRecords);
         return new Finding(
             string.Join(' ', near.Select(Describe)),
-            lacksReserve
-                ? "At the limit on idempotency records, the writes of all .NET applications fail. keva top shows who writes. "
-                    + "Run keva cluster upgrade, which gives the other tokens a reserve."
-                : "At the limit, the largest holder gets 429 busy, and the others use a reserve. keva top shows more.");
+            "At the limit, the largest holder gets 429 busy, and the others use a reserve. keva top shows more.");
     }
 
     private static string Describe(LimitUse use) => string.Create(

@@ -10,14 +10,13 @@ namespace Keva.Tests.Node.Group.Consensus;
 public sealed class RevisionStamperTests
 {
     [Fact]
-    public void After_a_pause_the_leader_announces_its_next_revision_to_all_compatible_peers()
+    public void After_a_pause_the_leader_announces_its_next_revision_to_all_peers()
     {
         var time = new ManualTime();
         var received = new List<(ulong Node, long Revision)>();
-        PeerConnected[] peers =
-            [Peer(1, CommandVersions.OneOrder), Peer(2, CommandVersions.OneOrder - 1), Peer(3, CommandVersions.OneOrder)];
+        PeerConnected[] peers = [Peer(1), Peer(3)];
         var stamps = new RevisionStamper(
-            new RevisionClock(time) { Features = new(CommandVersions.OneOrder, HasGroups: true) },
+            new RevisionClock(time) { Features = new(HasGroups: true) },
             peers.ToDictionary(peer => peer.Peer),
             (node, reading) => received.Add((node.Value, ((RevisionReading)reading).Revision)));
         Proposal[] write = [new(default, new DeleteCommand("key"u8.ToArray()).Encode(default))];
@@ -31,5 +30,5 @@ public sealed class RevisionStamperTests
         Assert.Equal([(1, 500_000), (3, 500_000)], received);
     }
 
-    private static PeerConnected Peer(ulong id, int commandVersion) => new(new NodeId(id), "", commandVersion);
+    private static PeerConnected Peer(ulong id) => new(new NodeId(id), "", CommandVersions.Latest);
 }

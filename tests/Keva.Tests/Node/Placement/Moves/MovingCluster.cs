@@ -22,12 +22,10 @@ internal sealed class MovingCluster
     public MovingCluster()
     {
         requests = new MoverRequests((round, group, request) => InFlight.Add((round, group, request)));
-        mover = new Mover(requests, PageBytes, _ => true) { MovesSessions = () => HasRounds };
+        mover = new Mover(requests, PageBytes, _ => true);
     }
 
     public List<(long Round, string Group, object Request)> InFlight { get; } = [];
-
-    public bool HasRounds { get; init; }
 
     public SpaceTable Table => this[""].Machine.Spaces;
 

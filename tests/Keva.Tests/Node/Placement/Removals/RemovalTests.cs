@@ -2,7 +2,6 @@ using Keva.Node.Gateway;
 using Keva.Node.Placement.Removals;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
-using Keva.Store.Commands;
 using Keva.Tests.Node.Health;
 using static Keva.Tests.Node.Health.ClusterHealthModel;
 
@@ -26,7 +25,7 @@ public sealed class RemovalTests
     [InlineData(false, false)]
     public void The_mark_of_an_unattended_removal_expires_unless_an_operator_has_set_it(bool? earlierIsUnattended, bool expires)
     {
-        var cluster = new ClusterHealthModel(5) { CommandVersion = CommandVersions.Latest }.With("a/", 1, 2, 3);
+        var cluster = new ClusterHealthModel(5).With("a/", 1, 2, 3);
         var request = new RemoveMember("host2", OnlyIfFailed: false, Force: false);
 
         foreach (var isUnattended in new[] { earlierIsUnattended, true }.OfType<bool>())
@@ -81,7 +80,7 @@ public sealed class RemovalTests
     [InlineData(3, false)]
     public void A_silent_space_blocks_the_removal_of_only_its_possible_voters(int node, bool isRemoved)
     {
-        var cluster = new ClusterHealthModel(5) { CommandVersion = CommandVersions.PossibleVoters }.With("a/", 1, 2, 3);
+        var cluster = new ClusterHealthModel(5).With("a/", 1, 2, 3);
         cluster.Unheard.Add("a/");
 
         var step = Run(cluster, new RemoveMember($"host{node}", OnlyIfFailed: false, Force: true));
@@ -92,7 +91,7 @@ public sealed class RemovalTests
     [Fact]
     public void A_running_node_is_not_removed_while_the_members_of_a_space_are_unknown()
     {
-        var cluster = new ClusterHealthModel(5).With("a/", 1, 2, 3);
+        var cluster = new ClusterHealthModel(5) { IsRecovered = true }.With("a/", 1, 2, 3);
         cluster.Unheard.Add("a/");
 
         var step = Run(cluster, new RemoveMember("host5", OnlyIfFailed: false, Force: true));
@@ -132,7 +131,7 @@ public sealed class RemovalTests
     public void An_outdated_health_report_never_permits_removing_a_voter(bool hadMajority, bool hasFailed)
     {
         var earlier = new ClusterHealthModel(5).With("a/", hadMajority ? 3 : 5, 2).Without(5);
-        var cluster = new ClusterHealthModel(4).With("a/", 1, 2).Without(hasFailed ? [1] : []);
+        var cluster = new ClusterHealthModel(4) { IsRecovered = true }.With("a/", 1, 2).Without(hasFailed ? [1] : []);
         cluster.Apply(SpaceChanges.Move(cluster.Table.All[0], SpacePlacement.Configure(cluster.View, [Id(2), Id(3)])));
         cluster.Outdated["a/"] = earlier.ReportOf(earlier.Table.All[0])!;
 
@@ -145,7 +144,7 @@ public sealed class RemovalTests
         int[] earlier, bool isInTable, bool isMoving, bool hasFailed)
     {
         // In mid-move, the table may lack node 2, which an order in between has made a voter.
-        var cluster = new ClusterHealthModel(7).With("a/", isInTable ? 2 : 4, 3).Without(hasFailed ? [1, 2] : [1]);
+        var cluster = new ClusterHealthModel(7) { IsRecovered = true }.With("a/", isInTable ? 2 : 4, 3).Without(hasFailed ? [1, 2] : [1]);
         if (isMoving)
         {
             cluster.Apply(SpaceChanges.Move(cluster.Table.All[0], SpacePlacement.Configure(cluster.View, [Id(3)])));
@@ -164,7 +163,7 @@ public sealed class RemovalTests
     [Fact]
     public void A_removal_can_abandon_a_space_with_unknown_voters_and_names_that_space()
     {
-        var cluster = new ClusterHealthModel(7).With("a/", 1, 2, 3).With("b/", 4, 5, 6).Without(1, 2, 7);
+        var cluster = new ClusterHealthModel(7) { IsRecovered = true }.With("a/", 1, 2, 3).With("b/", 4, 5, 6).Without(1, 2, 7);
         cluster.Apply(SpaceChanges.Move(cluster.Table.All[0], SpacePlacement.Configure(cluster.View, [Id(2), Id(3), Id(4)])));
 
         Assert.IsType<RemovalStep.Refuse>(Run(cluster, Down(7)));

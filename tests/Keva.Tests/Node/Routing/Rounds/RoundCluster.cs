@@ -25,7 +25,7 @@ internal sealed class RoundCluster : IRoundPorts
         Coordinator = new Coordinator(this, options, MaxBytes, Statistics);
     }
 
-    public MovingCluster Groups { get; } = new() { HasRounds = true };
+    public MovingCluster Groups { get; } = new();
 
     public Coordinator Coordinator { get; }
 

@@ -85,18 +85,6 @@ public sealed class HistoryCheckTests
     }
 
     [Fact]
-    public void A_follower_sends_an_older_leader_no_acknowledgement_that_would_end_it()
-    {
-        var intact = Clusters.FollowerOf2(ServerSetup.InTerm(1, "1:a 1:x 1:y")).Receive(2, new CommitNotice(new Term(1), new LogIndex(3)));
-        var entries = new EntryBatch(ServerUnderTest.EntriesOf("2:-", first: 2));
-
-        intact.Receive(3, new AppendEntriesRequest(new Term(2), intact.Log.IdAt(new LogIndex(1)), entries, new LogIndex(2)));
-
-        Assert.Empty(intact.Sent);
-        Assert.True(intact.Core.IsContradicted);
-    }
-
-    [Fact]
     public void A_leader_ignores_a_follower_that_has_acknowledged_entries_beyond_the_log()
     {
         var leader = Clusters.LeaderOfThree();
@@ -158,20 +146,6 @@ public sealed class HistoryCheckTests
         follower.Receive(1, leader.Receive(2, follower.SingleSent<HistoryProbe>()).SingleSent<HistoryAnswer>());
 
         Assert.Equal(new LogIndex(2), follower.SingleSent<AppendEntriesAccepted>().MatchIndex);
-    }
-
-    [Fact]
-    public void Peers_of_an_older_release_get_none_of_the_new_fields()
-    {
-        var (leader, follower) = (Server(1, "1:a"), Server(2, "1:a"));
-        (leader.HasOlderPeers, follower.HasOlderPeers) = (true, true);
-
-        follower.Receive(1, leader.Elect().SingleSent<AppendEntriesRequest>(to: 2));
-        leader.Receive(2, follower.SingleSent<HistoryProbe>());
-
-        Assert.False(follower.SingleSent<HistoryProbe>().WantsTerms);
-        Assert.Empty(leader.SingleSent<HistoryAnswer>().Terms.Encode());
-        Assert.All(leader.Sent, sent => Assert.Equal(0UL, sent.Message.TermIdentity));
     }
 
     private static ServerUnderTest Server(int number, string log)

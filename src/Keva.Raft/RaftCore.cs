@@ -112,11 +112,8 @@ public sealed class RaftCore : IRoleTransitions
     internal IEnumerable<NodeId> FollowersWithOtherHistory =>
         role is LeaderRole leader ? leader.Peers.Where(peer => peer.Value.HasOtherHistory).Select(peer => peer.Key) : [];
 
-    /// <inheritdoc cref="RaftState.AnswersProbes"/>
-    internal Func<NodeId, bool?> AnswersProbes { get => state.AnswersProbes; init => state.AnswersProbes = value; }
-
-    /// <inheritdoc cref="RaftState.ComparesTerms"/>
-    internal Func<NodeId, bool> ComparesTerms { get => state.ComparesTerms; init => state.ComparesTerms = value; }
+    /// <inheritdoc cref="RaftState.TrustsEveryLeader"/>
+    internal bool TrustsEveryLeader { get => state.TrustsEveryLeader; init => state.TrustsEveryLeader = value; }
 
     /// <inheritdoc cref="RaftState.CommittedBeforeStart"/>
     internal EntryId CommittedBeforeStart { get => state.CommittedBeforeStart; init => state.CommittedBeforeStart = value; }
@@ -366,10 +363,9 @@ public sealed class RaftCore : IRoleTransitions
     internal bool Hears(NodeId sender) => state.Quarantine is null && sender != Self;
 
     /// <summary>Adds the term's identity to each message on which a follower relies, so that it notices a second leader.</summary>
-    internal RaftMessage WithTermIdentity(NodeId to, RaftMessage message) =>
+    internal RaftMessage WithTermIdentity(RaftMessage message) =>
         role is LeaderRole leader && message.Term == state.Term
         && message is AppendEntriesRequest or HeartbeatRequest or CommitNotice or InstallSnapshotRequest or ReadIndexResponse
-        && state.ComparesTerms(to)
             ? message with { TermIdentity = leader.TermIdentity }
             : message;
 

@@ -136,11 +136,8 @@ internal sealed class RaftState
     /// <summary>Why this server ignores all messages; null while it takes part in its group.</summary>
     public QuarantineReason? Quarantine { get; set; }
 
-    /// <summary>Says whether a leader answers a <see cref="HistoryProbe"/>; null if that is not known yet.</summary>
-    public Func<NodeId, bool?> AnswersProbes { get; set; } = static _ => false;
-
-    /// <summary>Says whether a peer is known to read the identities of terms.</summary>
-    public Func<NodeId, bool> ComparesTerms { get; set; } = static _ => false;
+    /// <summary>Whether a follower sends no <see cref="HistoryProbe"/>. Only for tests that script the leader.</summary>
+    public bool TrustsEveryLeader { get; set; }
 
     /// <summary>An entry that an earlier process knew to be committed. It counts only if the log contains it.</summary>
     public EntryId CommittedBeforeStart { get; set; }

@@ -48,7 +48,7 @@ public sealed record MemberView(
     /// <summary>Whether the member accepts and opens plain connections, TLS connections, or both.</summary>
     public TlsMode? Tls { get; init; }
 
-    /// <summary>The features that the member's release supports and earlier releases lack.</summary>
+    /// <summary>The features of the member's release; null if this node has no connection to the member.</summary>
     internal NodeAbilities? Capabilities { get; init; }
 
     /// <summary>The highest command version that the member can read; the first version if the member does not answer.</summary>
@@ -77,7 +77,7 @@ public sealed record MemberView(
     /// <summary>The URL at which the node serves etcd's protocol; empty if it does not.</summary>
     internal string EtcdUrl { get; init; } = "";
 
-    /// <summary>The member's use and limit; null if they are unknown, or if the member runs a release without a limit.</summary>
+    /// <summary>The member's use and limit; null if they are unknown.</summary>
     internal NodeCapacity? Capacity { get; init; }
 
     /// <summary>Whether the member has other prefixes to evict than this node. Only the leader knows this.</summary>

@@ -10,7 +10,7 @@ internal sealed class OutgoingSnapshots(
     ISnapshotPort snapshots,
     LogRetention retention,
     Action<NodeId, RaftMessage> send,
-    Func<NodeId, long> windowFor)
+    Func<long> windowBytes)
 {
     private readonly SortedDictionary<NodeId, SnapshotSender> transfers = [];
 
@@ -124,7 +124,7 @@ internal sealed class OutgoingSnapshots(
 
     private void ReadNext(SnapshotSender transfer)
     {
-        if (transfer.TakeRead(windowFor(transfer.Peer)) is { } chunk)
+        if (transfer.TakeRead(windowBytes()) is { } chunk)
         {
             snapshots.ReadChunk(transfer.Peer, chunk);
         }

@@ -51,8 +51,8 @@ public sealed class RaftDriver
         this.ports = ports;
         writes = new PersistQueue(group, core.HardState, ports.Journal, Send);
         retention = new LogRetention(core, options);
-        outgoingSnapshots = new OutgoingSnapshots(core, options, ports.Snapshots, retention, Send, peer => SnapshotWindowFor(peer));
-        installer = new SnapshotInstaller(core, writes, ports.Snapshots, peer => SnapshotWindowFor(peer));
+        outgoingSnapshots = new OutgoingSnapshots(core, options, ports.Snapshots, retention, Send, () => SnapshotWindow());
+        installer = new SnapshotInstaller(core, writes, ports.Snapshots, () => SnapshotWindow());
         changes = new ConfigurationRequests(
             core, options, writes.SendWhenHardStateIsDurable, ports.Membership, change => CheckChange(change));
         router = new ProposalRouter(core, options, writes, ports.Clients);
@@ -92,7 +92,7 @@ public sealed class RaftDriver
     internal int SnapshotTransfers => outgoingSnapshots.Transfers.Count + (installer.IsReceiving ? 1 : 0);
 
     /// <summary>Returns how many bytes of a snapshot may be under way to or from a peer; zero for one chunk at a time.</summary>
-    internal Func<NodeId, long> SnapshotWindowFor { get; set; } = static _ => 0;
+    internal Func<long> SnapshotWindow { get; set; } = static () => 0;
 
     /// <inheritdoc cref="OutgoingSnapshots.Abandoned"/>
     internal Action<NodeId, string>? SnapshotAbandoned { get => outgoingSnapshots.Abandoned; init => outgoingSnapshots.Abandoned = value; }
@@ -424,7 +424,7 @@ public sealed class RaftDriver
         }
     }
 
-    private void Send(NodeId to, RaftMessage message) => ports.Peers.Send(to, group, core.WithTermIdentity(to, message));
+    private void Send(NodeId to, RaftMessage message) => ports.Peers.Send(to, group, core.WithTermIdentity(message));
 
     private void NotifyClients(Ready ready)
     {

@@ -3,9 +3,9 @@ using Keva.Raft.Messages;
 namespace Keva.Raft.Driver;
 
 /// <summary>Receives a leader's snapshot and installs it, unless the log already has the entries that the snapshot covers.</summary>
-internal sealed class SnapshotInstaller(RaftCore core, PersistQueue writes, ISnapshotPort snapshots, Func<NodeId, long> windowFor)
+internal sealed class SnapshotInstaller(RaftCore core, PersistQueue writes, ISnapshotPort snapshots, Func<long> windowBytes)
 {
-    private readonly SnapshotReceiver receiver = new(snapshots, windowFor);
+    private readonly SnapshotReceiver receiver = new(snapshots, windowBytes);
 
     public bool IsReceiving => receiver.LastEntry is not null;
 

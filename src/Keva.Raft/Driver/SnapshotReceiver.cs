@@ -7,7 +7,7 @@ namespace Keva.Raft.Driver;
 /// Tracks the snapshot that this follower is receiving. The follower stores the chunks in order, and answers each chunk once it is
 /// stored. But it answers the last chunk only once the whole snapshot is installed.
 /// </summary>
-internal sealed class SnapshotReceiver(ISnapshotPort port, Func<NodeId, long> windowFor)
+internal sealed class SnapshotReceiver(ISnapshotPort port, Func<long> windowBytes)
 {
     // Besides its data, a waiting chunk takes about this much memory.
     private const int MinChunkBytes = 256;
@@ -103,7 +103,7 @@ internal sealed class SnapshotReceiver(ISnapshotPort port, Func<NodeId, long> wi
 
             var stored = new InstallSnapshotResponse(currentTerm, snapshot.LastEntry, nextChunk, Installed: false)
             {
-                WindowBytes = windowFor(sender),
+                WindowBytes = windowBytes(),
             };
             largestOffer = Math.Max(largestOffer, stored.WindowBytes);
             return (sender, stored);

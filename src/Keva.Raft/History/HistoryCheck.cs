@@ -19,10 +19,10 @@ internal sealed class HistoryCheck(RaftState state)
 
     public bool IsContradicted => suspicion is not null;
 
-    /// <summary>Whether the follower may append, commit and read as the leader says. An older leader answers no probe.</summary>
-    public bool TrustsLeader => !IsContradicted && (isVerified || state.AnswersProbes(state.Leader) == false);
+    /// <summary>Whether the follower may append, commit and read as the leader says.</summary>
+    public bool TrustsLeader => !IsContradicted && (isVerified || state.TrustsEveryLeader);
 
-    /// <summary>The terms in the leader's answer; empty if the leader runs an older release.</summary>
+    /// <summary>The terms in the leader's answer; empty until the leader has answered.</summary>
     public TermHistory LeaderTerms { get; private set; } = TermHistory.Empty;
 
     /// <summary>Whether the leader's history certainly contains all that this follower has committed.</summary>
@@ -55,13 +55,10 @@ internal sealed class HistoryCheck(RaftState state)
 
     public void ProbeIfDue()
     {
-        if (probe is { } number && ticksUntilProbe == 0 && state.AnswersProbes(state.Leader) == true)
+        if (probe is { } number && ticksUntilProbe == 0 && !state.TrustsEveryLeader)
         {
             ticksUntilProbe = state.Options.HeartbeatTicks;
-            state.Send(state.Leader, new HistoryProbe(state.Term, number, state.KnownCommitted, disputedHash)
-            {
-                WantsTerms = state.ComparesTerms(state.Leader),
-            });
+            state.Send(state.Leader, new HistoryProbe(state.Term, number, state.KnownCommitted, disputedHash));
         }
     }
 

@@ -37,7 +37,7 @@ internal sealed class HistoryWitness(RaftState state, ProgressTracker followers)
         var lacksCommitted = state.Log.Excludes(probe.Committed);
         state.Send(from, new HistoryAnswer(state.Term, probe.Number, acknowledged, lacksCommitted, isConfirmed, IsEstablished)
         {
-            Terms = probe.WantsTerms ? state.Log.Terms.Through(state.Log.LastEntry) : TermHistory.Empty,
+            Terms = state.Log.Terms.Through(state.Log.LastEntry),
         });
     }
 

@@ -26,7 +26,7 @@ public enum JournalCondition : byte
 /// <param name="OutOfReach">The members to which the sender has no connection, ascending.</param>
 public sealed record ConditionReport(Term Term, JournalCondition Journal, ImmutableArray<NodeId> OutOfReach) : RaftMessage(Term)
 {
-    /// <summary>The sender's capacity; null if the sender runs a release without a limit.</summary>
+    /// <summary>The sender's capacity; null if the sender only asks whether it is still a member.</summary>
     internal NodeCapacity? Capacity { get; init; }
 
     /// <summary>How much of the sender's usage belongs to the group that the report is for.</summary>
@@ -110,10 +110,7 @@ public readonly record struct BrokenLink(NodeId One, NodeId Other)
 public sealed record HealthReport(Term Term, ImmutableArray<MemberReport> Members, ImmutableArray<BrokenLink> BrokenLinks)
     : RaftMessage(Term)
 {
-    /// <summary>
-    /// The timestamp that the leader writes into new commands, in milliseconds since 1970. Zero if the leader runs an older release that
-    /// does not send this field.
-    /// </summary>
+    /// <summary>The timestamp that the leader writes into new commands, in milliseconds since 1970.</summary>
     public long LogTime { get; init; }
 
     /// <summary>The capacity of each member that has reported it, ascending.</summary>

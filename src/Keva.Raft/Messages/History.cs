@@ -19,10 +19,7 @@ internal enum QuarantineReason : byte
 /// <param name="Number">The answer repeats this number. No earlier process of the follower has used it.</param>
 /// <param name="Committed">The last entry that the follower knows to be committed.</param>
 /// <param name="DisputedHash">An index at which the follower's state hash differs from the leader's; zero for none.</param>
-internal sealed record HistoryProbe(Term Term, long Number, EntryId Committed, LogIndex DisputedHash) : RaftMessage(Term)
-{
-    public bool WantsTerms { get; init; }
-}
+internal sealed record HistoryProbe(Term Term, long Number, EntryId Committed, LogIndex DisputedHash) : RaftMessage(Term);
 
 /// <summary>The answer to a <see cref="HistoryProbe"/>.</summary>
 /// <param name="Acknowledged">The last entry that the follower has acknowledged. Its term is zero if the leader has forgotten it.</param>
@@ -32,7 +29,7 @@ internal sealed record HistoryProbe(Term Term, long Number, EntryId Committed, L
 internal sealed record HistoryAnswer(
     Term Term, long Number, EntryId Acknowledged, bool LacksCommitted, bool IsHashConfirmed, bool IsEstablished) : RaftMessage(Term)
 {
-    /// <summary>The leader's recent terms, if the follower has asked for them.</summary>
+    /// <summary>The leader's recent terms.</summary>
     public TermHistory Terms { get; init; } = TermHistory.Empty;
 }
 

@@ -9,7 +9,7 @@ namespace Keva.Node.Group.Capacity;
 
 /// <summary>
 /// Tracks the capacity of a group's members. Each member reports its usage and its limit to the leader, and the leader reports them to all
-/// members. A member that runs a release without a limit reports nothing, and so limits nothing.
+/// members.
 /// </summary>
 internal sealed class CapacityMonitor(NodeId self, NodeMemory.Account memory)
 {
@@ -56,7 +56,7 @@ internal sealed class CapacityMonitor(NodeId self, NodeMemory.Account memory)
     public bool EvictsOtherKeys(NodeId member) =>
         reports.TryGetValue(member, out var last) && last.Report.EvictPrefixes is not 0 and var theirs && theirs != OwnPrefixes;
 
-    /// <summary>For the leader: whether the member has other quotas than this node. An older release has none.</summary>
+    /// <summary>For the leader: whether the member has other quotas than this node.</summary>
     public bool HasOtherQuotas(NodeId member) => reports.TryGetValue(member, out var last) && Quotas.DiffersFrom(last.Report);
 
     /// <summary>For the leader: how many bytes this group must evict now, so that every voter has free capacity.</summary>
@@ -151,13 +151,6 @@ internal sealed class CapacityMonitor(NodeId self, NodeMemory.Account memory)
             Quotas = Quotas.OwnReports,
         },
         HealthReport health => health with { Capacities = Members, Groups = Groups },
-        _ => report,
-    };
-
-    public static RaftMessage RemoveFrom(RaftMessage report) => report switch
-    {
-        ConditionReport condition => condition with { Capacity = null, GroupBytes = 0, Groups = [] },
-        HealthReport health => health with { Capacities = [], Groups = [] },
         _ => report,
     };
 

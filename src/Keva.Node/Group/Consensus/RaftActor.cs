@@ -84,27 +84,25 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             IsLastResort = IsLastResort,
             HoldsReads = HoldsReads,
             DemotesVoters = setup.Group == GroupId.Zero,
-            AnswersProbes = peer => Can(peer, NodeAbilities.HistoryCheck),
-            ComparesTerms = peer => Can(peer, NodeAbilities.TermIdentities) == true,
             CommittedBeforeStart = setup.Quarantine.Commits.Find(setup.Group),
         };
         quarantine = new QuarantineMonitor(setup.Quarantine, setup.Group, core);
         ShareVerdict();
         ports = new RaftActorPorts(collaborators, Self, core.Log, OnChangeEnded) { Complete = Complete };
-        stamper = new RevisionStamper(setup.Revisions, connected, (peer, reading) => ports.Send(peer, setup.Group, reading));
+        stamper = new RevisionStamper(setup.Revisions, connected, Send);
         stamper.Recover(core.Log);
         journal = new JournalMonitor(setup.JournalBusyFor, setup.JournalStalledBy);
         driver = new RaftDriver(setup.Group, options, core, ports.AsPorts(), server.Reset)
         {
             PrefaceOf = stamper.PrefaceOf,
-            SnapshotWindowFor = peer => Can(peer, NodeAbilities.SnapshotWindow) == true ? SnapshotWindows.BytesPerTransfer : 0,
+            SnapshotWindow = () => SnapshotWindows.BytesPerTransfer,
             SnapshotAbandoned = OnSnapshotAbandoned,
             SnapshotOutdated = OnSnapshotOutdated,
             CheckChange = CheckChange,
         };
         setup.Observer?.OnConsensusStarted(driver);
-        handover = new LeaderHandover(core, setup, health, ports, connected);
-        admission = new WriteAdmission(driver, ports, setup, journal, connected);
+        handover = new LeaderHandover(core, setup, health, ports);
+        admission = new WriteAdmission(driver, ports, setup, journal);
         views = new ClusterViewBuilder(setup.Identity, core, setup.Now) { Capacity = admission.Capacity };
         var now = setup.Now();
         ticks = new TickCounter(
@@ -112,7 +110,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         autopilot = new Autopilot(driver, setup.Membership, setup.Self, setup.DownAfter)
         {
             IsNeededBySpace = member => setup.Guard?.IsNeeded(driver, member) == true,
-            HasCapacity = admission.HasCapacityToVote,
+            HasCapacity = admission.Capacity.HasCapacityToVote,
             IsStopping = IsStopping,
         };
         stop = new OrderlyStop(driver, options, setup.Membership, connected);
@@ -434,13 +432,10 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     }
 
     // A follower's watchers would otherwise get the last write only with the leader's next tick.
-    private RaftMessage Complete(NodeId to, RaftMessage message) =>
-        message is AppendEntriesAccepted accepted && setup.IsWatched() && Can(to, NodeAbilities.AwaitedCommits) == true
-            ? accepted with { AwaitsCommit = true }
-            : stamper.Complete(to, message);
+    private RaftMessage Complete(RaftMessage message) =>
+        message is AppendEntriesAccepted accepted && setup.IsWatched() ? accepted with { AwaitsCommit = true } : stamper.Complete(message);
 
-    // Returns null while the peer is not connected.
-    private bool? Can(NodeId peer, NodeAbilities ability) => connected.GetValueOrDefault(peer)?.Abilities.HasFlag(ability);
+    private void Send(NodeId to, RaftMessage message) => ports.Send(to, setup.Group, message);
 
     private bool IsNonMember(NodeId node) =>
         driver.Core is { IsConfigurationCommitted: true, Configuration: { IsJoint: false } configuration }
@@ -524,7 +519,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     {
         ticksSinceView = 0;
         CheckHealth();
-        quarantine.Check(connected.Values, setup.Now(), admission.SendReport);
+        quarantine.Check(connected.Keys, setup.Now(), Send);
         var view = views.Build(driver, connected, candidates, actorCluster, quarantine.AddTo(health.Current, setup.Now()), wantedCommands);
         collaborators.Gateway.Tell(view with { LogTime = health.Time }, Self);
     }
@@ -552,7 +547,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         admission.Capacity.OnLeader(core.Leader, measurements.Now);
         admission.Capacity.OnProgress(core.LeaderCommitIndex, driver.AppliedIndex);
         admission.Capacity.Refresh(core.Configuration, driver.IsLeader, measurements.Now);
-        health.Check(measurements, admission.SendReport);
+        health.Check(measurements, Send);
     }
 
     private sealed record TickDue

@@ -24,7 +24,7 @@ internal sealed class RaftActorPorts(
     public IReadOnlyDictionary<NodeId, IActorRef> Peers { get; set; } = new Dictionary<NodeId, IActorRef>();
 
     /// <summary>Called for each outgoing message. It adds the reading of the revision clock to heartbeats and forwarded writes.</summary>
-    public Func<NodeId, RaftMessage, RaftMessage> Complete { get; init; } = static (_, message) => message;
+    public Func<RaftMessage, RaftMessage> Complete { get; init; } = static message => message;
 
     public RaftPorts AsPorts() => new(this, this, this, this, this, this);
 
@@ -37,7 +37,7 @@ internal sealed class RaftActorPorts(
     {
         if (Peers.TryGetValue(to, out var peer))
         {
-            peer.Tell(new SendToPeer(to, group, Complete(to, message)), self);
+            peer.Tell(new SendToPeer(to, group, Complete(message)), self);
         }
     }
 

@@ -1,6 +1,5 @@
 using Keva.Node.Consensus;
 using Keva.Node.Contracts;
-using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Messages;
@@ -39,8 +38,8 @@ internal sealed class RevisionStamper(
     };
 
     /// <summary>Completes an outgoing message.</summary>
-    public RaftMessage Complete(NodeId to, RaftMessage message) =>
-        message is ForwardProposals forwarded ? WithFloor(to, forwarded) : WithReading(message);
+    public RaftMessage Complete(RaftMessage message) =>
+        message is ForwardProposals forwarded ? WithFloor(forwarded) : WithReading(message);
 
     /// <summary>The other node may have restarted, or missed a reading.</summary>
     public void OnConnected(PeerConnected peer)
@@ -72,11 +71,8 @@ internal sealed class RevisionStamper(
         return new Proposal(default, new AdvanceCommand(reading).Encode(default)) { MayUseReserve = batch[0].MayUseReserve };
     }
 
-    // A connection may open before this class hears of it. An older leader then drops the message, and this node sends the writes again.
-    private ForwardProposals WithFloor(NodeId to, ForwardProposals message) =>
-        clock.Floor is > 0 and var floor && connected.GetValueOrDefault(to)?.Abilities.HasFlag(NodeAbilities.OrderedRequests) != false
-            ? message with { After = floor }
-            : message;
+    private ForwardProposals WithFloor(ForwardProposals message) =>
+        clock.Floor is > 0 and var floor ? message with { After = floor } : message;
 
     private void Announce(PeerConnected peer, long reading) => send(peer.Peer, new RevisionReading(reading));
 }

@@ -5,7 +5,6 @@ using Keva.Node.Group.Capacity;
 using Keva.Node.Group.Expiry;
 using Keva.Node.Group.FailureDetection;
 using Keva.Node.Platform.Memory;
-using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Log;
@@ -32,7 +31,6 @@ internal sealed class WriteAdmission : IGatedLog
     private readonly RaftActorPorts ports;
     private readonly RaftActorSetup setup;
     private readonly JournalMonitor journal;
-    private readonly IReadOnlyDictionary<NodeId, PeerConnected> connected;
     private readonly WriteGate gate;
     private readonly QuotaGate quotas;
     private readonly EvictionSchedule eviction;
@@ -44,18 +42,12 @@ internal sealed class WriteAdmission : IGatedLog
     private Term ledTerm;
     private bool quorumHasDiskSpace = true;
 
-    public WriteAdmission(
-        RaftDriver driver,
-        RaftActorPorts ports,
-        RaftActorSetup setup,
-        JournalMonitor journal,
-        IReadOnlyDictionary<NodeId, PeerConnected> connected)
+    public WriteAdmission(RaftDriver driver, RaftActorPorts ports, RaftActorSetup setup, JournalMonitor journal)
     {
         this.driver = driver;
         this.ports = ports;
         this.setup = setup;
         this.journal = journal;
-        this.connected = connected;
         Capacity = new CapacityMonitor(setup.Self, setup.Memory);
         eviction = new EvictionSchedule(Capacity.BytesToEvict);
         evictionByQuota = [.. Budgets.Quotas.Select(ScheduleFor)];
@@ -218,9 +210,6 @@ internal sealed class WriteAdmission : IGatedLog
         setup.Memory.Node.LogBytes >= setup.Memory.Node.MaxLogBytes / 2 * 3
         && entries.Entries.ToArray().Any(entry => entry.Kind == EntryKind.Command && Growth.SetsKeys(entry.Payload));
 
-    /// <summary>A learner of a release without a limit reports nothing, and counts as unlimited.</summary>
-    public bool HasCapacityToVote(NodeId learner) => !KnowsStoreLimit(learner) || Capacity.HasCapacityToVote(learner);
-
     public void Pass(Submission submission)
     {
         var (from, term, proposals) = submission;
@@ -244,9 +233,9 @@ internal sealed class WriteAdmission : IGatedLog
         reason = reason == ProposalRefusal.DiskFull && isHandingOver ? ProposalRefusal.Stopping : reason;
         var refusal = new ForwardRefused(term, term, [.. proposals.Select(proposal => proposal.Id)], reason)
         {
-            Fullest = reason == ProposalRefusal.StoreFull && quota is null ? Fullest : null,
+            Fullest = reason == ProposalRefusal.StoreFull ? Fullest : null,
         };
-        if (quota is not null && (from.IsNone || KnowsQuotas(from)))
+        if (quota is not null)
         {
             refusal = refusal with { Fullest = quota.Fullest, QuotaPrefix = quota.Prefix };
         }
@@ -254,32 +243,14 @@ internal sealed class WriteAdmission : IGatedLog
         if (from.IsNone)
         {
             ports.NotifyClients(refusal);
-            return;
         }
-
-        // An older release drops a refusal with a reason that it does not know. A full disk has the same HTTP status.
-        var isUnknown = reason == ProposalRefusal.StoreFull && !KnowsStoreLimit(from);
-        ports.Send(from, setup.Group, isUnknown ? refusal with { Reason = ProposalRefusal.DiskFull, Fullest = null } : refusal);
+        else
+        {
+            ports.Send(from, setup.Group, refusal);
+        }
     }
 
     public void Measure(MeasureWrites request) => ports.AskStore(request);
-
-    /// <summary>An older release drops a report with fields that it does not know, so it gets the report without them.</summary>
-    public void SendReport(NodeId to, RaftMessage report)
-    {
-        var capabilities = connected.GetValueOrDefault(to)?.Abilities ?? NodeAbilities.None;
-        if (report is ConditionReport condition)
-        {
-            condition = capabilities.HasFlag(NodeAbilities.ClockReport) ? condition : condition with { IsClockOff = false };
-            condition = capabilities.HasFlag(NodeAbilities.VoteHandover) ? condition : condition with { IsStopping = false };
-            condition = KnowsQuotas(to) ? condition : condition with { Quotas = [] };
-            report = capabilities.HasFlag(NodeAbilities.EvictionReport)
-                ? condition
-                : condition with { EvictionFloor = 0, EvictPrefixes = 0 };
-        }
-
-        ports.Send(to, setup.Group, KnowsStoreLimit(to) ? report : CapacityMonitor.RemoveFrom(report));
-    }
 
     private EvictionSchedule? ScheduleFor(Quota quota, int number) => quota.EvictableAmong(Budgets.EvictPrefixes).IsEmpty
         ? null
@@ -301,7 +272,7 @@ internal sealed class WriteAdmission : IGatedLog
         {
             if (setup.Guard?.Admits(driver, proposals[i].Payload) == false)
             {
-                // Every release knows this reason, and tells its client to try again.
+                // This reason tells the client to try again.
                 Refuse(submission with { Proposals = [proposals[i]] }, ProposalRefusal.Busy);
                 proposals = [.. proposals.Take(i), .. proposals.Skip(i + 1)];
             }
@@ -313,10 +284,6 @@ internal sealed class WriteAdmission : IGatedLog
     private bool OthersTakeWrites() =>
         Majority.Count(Core.Configuration, id => Core.Followers.Any(one => one.Id == id && one is { IsActive: true, CanPersist: true }))
         == VoteResult.Won;
-
-    private bool KnowsStoreLimit(NodeId peer) => LocalCapabilities.SupportsStoreLimit(connected.GetValueOrDefault(peer)?.Abilities);
-
-    private bool KnowsQuotas(NodeId peer) => connected.GetValueOrDefault(peer)?.Abilities.HasFlag(NodeAbilities.Quotas) == true;
 
     private void BeginExpiry()
     {

@@ -55,9 +55,7 @@ internal sealed class FollowerMonitor
 
     /// <param name="follower">What Raft knows about the follower.</param>
     /// <param name="isConnected">Whether this node has connections to the follower.</param>
-    /// <param name="reported">
-    /// What the follower has reported about its journal; null if it has sent no report recently. Older releases send none.
-    /// </param>
+    /// <param name="reported">What the follower has reported about its journal; null if it has sent no report recently.</param>
     /// <param name="now">The monotonic time.</param>
     public MemberStanding Evaluate(FollowerStatus follower, bool isConnected, JournalCondition? reported, TimeSpan now)
     {

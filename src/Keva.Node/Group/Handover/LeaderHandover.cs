@@ -3,7 +3,6 @@ using Keva.Node.Consensus;
 using Keva.Node.Group.FailureDetection;
 using Keva.Node.Health;
 using Keva.Node.Platform.Fitness;
-using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Messages;
@@ -11,8 +10,7 @@ using Keva.Raft.Messages;
 namespace Keva.Node.Group.Handover;
 
 /// <summary>Connects one group's consensus with the <see cref="NodeFitness"/>, and carries out the <see cref="HandoverPolicy"/>.</summary>
-internal sealed class LeaderHandover(
-    RaftCore core, RaftActorSetup setup, HealthMonitor health, IPeerPort peers, IReadOnlyDictionary<NodeId, PeerConnected> connected)
+internal sealed class LeaderHandover(RaftCore core, RaftActorSetup setup, HealthMonitor health, IPeerPort peers)
 {
     // A stalled node leaves the others this many election timeouts. Then it campaigns, because it may have the only complete log.
     private const int TimeoutsToAbstain = 8;
@@ -56,7 +54,7 @@ internal sealed class LeaderHandover(
         var own = Fitness.Of(setup.Self);
         core.Abstains = own.IsStalled && ticksWithoutLeader < TimeoutsToAbstain * setup.Options.ElectionTicks;
         var quorum = (core.Configuration.Voters.Length / 2) + 1;
-        if (policy.Next(own.Handicap, own.Handicap == Handicap.None ? [] : Successors(own), quorum, now) is { } successor)
+        if (policy.Next(own.Handicap, own.Handicap == Handicap.None ? [] : Successors(), quorum, now) is { } successor)
         {
             GiveWay(successor, own);
         }
@@ -64,19 +62,17 @@ internal sealed class LeaderHandover(
 
     private void ExchangeReports()
     {
-        foreach (var (to, message) in Fitness.Check(core.Configuration).Where(outgoing => ReportsFitness(outgoing.To)))
+        foreach (var (to, message) in Fitness.Check(core.Configuration))
         {
             peers.Send(to, GroupId.Zero, message);
         }
     }
 
-    // An older release does not say whether it is in a better zone.
-    private Successor[] Successors(MemberFitness own) =>
+    private Successor[] Successors() =>
     [
         .. core.Followers
             .Where(follower => follower is { IsActive: true, CanPersist: true } && core.Configuration.Voters.Contains(follower.Id))
             .Select(follower => follower.Id)
-            .Where(id => own.Handicap != Handicap.OtherZone || ReportsFitness(id))
             .Select(id => new Successor(id, Fitness.Of(id).Handicap, Serves(id), health.IsClockOff(id))),
     ];
 
@@ -96,6 +92,4 @@ internal sealed class LeaderHandover(
     }
 
     private bool Serves(NodeId id) => health.Current.Members.Any(member => member.Id == id && member.Standing == MemberStanding.Serves);
-
-    private bool ReportsFitness(NodeId id) => connected.GetValueOrDefault(id)?.Abilities.HasFlag(NodeAbilities.Fitness) == true;
 }

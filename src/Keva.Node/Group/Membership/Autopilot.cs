@@ -83,7 +83,7 @@ internal sealed class Autopilot(RaftDriver driver, MembershipSettings settings, 
             HasCapacity = HasCapacity,
             IsStopping = IsStopping,
             Zones = zones,
-            CanMoveVotes = core.DemotesVoters && VoteSuccession.IsSupported(core.Configuration, connected),
+            CanMoveVotes = core.DemotesVoters,
         };
         if (members.Next(state) is { } change && driver.ChangeConfiguration(change, out _) == ConfigurationRefusal.None)
         {

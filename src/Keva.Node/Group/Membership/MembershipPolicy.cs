@@ -31,7 +31,7 @@ internal sealed record AutopilotState(
     /// <summary>Whether a member, which may be the leader itself, has announced its stop.</summary>
     public Func<NodeId, bool> IsStopping { get; init; } = static _ => false;
 
-    /// <inheritdoc cref="VoteSuccession.IsSupported"/>
+    /// <summary>Only group 0 moves votes. In other groups, the table of spaces names the voters.</summary>
     public bool CanMoveVotes { get; init; } = true;
 
     /// <summary>The zones that gossip has reported, also of members that it has forgotten since.</summary>

@@ -81,7 +81,7 @@ internal sealed class OrderlyStop(
     {
         var reachesMajority = configuration.Voters.Count(Runs) > configuration.Voters.Length / 2;
         var takesPart = configuration.Find(Core.Self) is not null && Core.Quarantine is null;
-        if (!reachesMajority || !takesPart || !VoteSuccession.IsSupported(configuration, connected))
+        if (!reachesMajority || !takesPart)
         {
             return false;
         }

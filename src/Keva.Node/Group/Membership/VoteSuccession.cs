@@ -1,6 +1,4 @@
-using Keva.Node.Consensus;
 using Keva.Node.Membership;
-using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Membership;
 
@@ -20,10 +18,6 @@ internal sealed class VoteSuccession(MembershipSettings settings, NodeId self)
     public static readonly TimeSpan MaxAbsence = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<NodeId, TimeSpan> absentSince = [];
-
-    /// <summary>Whether all running members have a release that moves votes. An older leader would remove a demoted voter.</summary>
-    public static bool IsSupported(ClusterConfiguration configuration, IReadOnlyDictionary<NodeId, PeerConnected> connected) =>
-        connected.Values.All(peer => peer.Abilities.HasFlag(NodeAbilities.VoteHandover) || configuration.Find(peer.Peer) is null);
 
     /// <summary>Whether a cluster with so many voters survives as many failures with one voter less.</summary>
     public static bool HasNeedlessVote(int voters) => voters > MinVoters && voters % 2 == 0;

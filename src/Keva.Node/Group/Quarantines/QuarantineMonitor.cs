@@ -1,7 +1,5 @@
-using Keva.Node.Consensus;
 using Keva.Node.Group.FailureDetection;
 using Keva.Node.Health;
-using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
@@ -31,7 +29,7 @@ internal sealed class QuarantineMonitor(NodeQuarantine node, GroupId group, Raft
 
     public void OnNotice(NodeId from, QuarantineNotice notice, TimeSpan now) => notices[from] = (Quarantine.For(notice.Reason), now);
 
-    public void Check(IEnumerable<PeerConnected> peers, TimeSpan now, Action<NodeId, RaftMessage> send)
+    public void Check(IEnumerable<NodeId> peers, TimeSpan now, Action<NodeId, RaftMessage> send)
     {
         node.Commits.Note(group, core.Log.IdAt(LogIndex.Min(core.Log.CommitIndex, core.Log.DurableIndex)));
         if (group != GroupId.Zero)
@@ -44,9 +42,9 @@ internal sealed class QuarantineMonitor(NodeQuarantine node, GroupId group, Raft
         {
             nextNotice = now + (HealthMonitor.ReportInterval / 2);
             node.SaveVerdict();
-            foreach (var peer in peers.Where(peer => peer.Abilities.HasFlag(NodeAbilities.HistoryCheck)))
+            foreach (var peer in peers)
             {
-                send(peer.Peer, new QuarantineNotice(verdict.Reason));
+                send(peer, new QuarantineNotice(verdict.Reason));
             }
         }
     }
@@ -75,7 +73,7 @@ internal sealed class QuarantineMonitor(NodeQuarantine node, GroupId group, Raft
             return node.Current;
         }
 
-        // A follower of an older release sends no notice.
+        // The leader may find another history before the follower has its verdict.
         return notices.GetValueOrDefault(member).Verdict
             ?? (core.FollowersWithOtherHistory.Contains(member) ? Quarantine.For(QuarantineReason.HistoryDiffers) : null);
     }

@@ -3,7 +3,6 @@ using Akka.Hosting;
 using Keva.Node.Base;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Remoting;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
@@ -52,14 +51,12 @@ internal sealed class ReplicaBarrier(ClusterViewHolder views, SpaceDirectory dir
 
     private async Task<bool> HasTableAsync(NodeId node)
     {
-        // Only releases with this capability answer requests for group 0.
-        var cannotAnswer = views.Current.FindMember(node)?.Capabilities?.HasFlag(NodeAbilities.WatchCount) == false;
-        if (cannotAnswer || !actors.TryGet<ForwarderActor>(out var forwarder))
+        if (!actors.TryGet<ForwarderActor>(out var forwarder))
         {
             return true;
         }
 
-        // A starting node answers "joining", to clients as well. So do the releases up to 0.5, which cannot serve this read.
+        // A starting node answers "joining", to clients as well.
         return await AskAsync(forwarder, node, AwaitTable.Instance) is ReadOutcome { Error: null or { Error: KevaError.Joining } };
     }
 

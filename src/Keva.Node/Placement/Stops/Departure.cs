@@ -1,10 +1,8 @@
 using Akka.Actor;
 using Keva.Node.Consensus;
-using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Removals;
-using Keva.Node.Remoting;
 
 namespace Keva.Node.Placement.Stops;
 
@@ -69,11 +67,6 @@ internal sealed class Departure(IActorRef node, StopPermits permits, ClusterView
         if (view.Leader.IsNone)
         {
             return new Obstacle("this node knows no leader", Outlook.MayPass);
-        }
-
-        if (minVoters > 0 && !LocalCapabilities.IsCommon(NodeAbilities.VoteHandover, view))
-        {
-            return new Obstacle("some members run a release that cannot count the remaining voters", Outlook.Stays);
         }
 
         // The leader decides. This check only spares the node a useless move of its replicas.

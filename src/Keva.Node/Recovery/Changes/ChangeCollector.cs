@@ -1,4 +1,3 @@
-using Keva.Node.Base.Text;
 using Keva.Node.Group.Feeds;
 using Keva.Store;
 using Keva.Store.Backups;
@@ -135,7 +134,5 @@ internal sealed class ChangeCollector(ChangeSource source, ChainWriter writer, L
         return added;
     }
 
-    private string Explain(GroupCursor cursor) => cursor.Group != RaftGroup.Main.Number && source.OlderMembers.ToArray() is [_, ..] older
-        ? $"no node sends the changes of {cursor.Description}. Install the new program on {NameList.Join(older)}"
-        : $"{cursor.Description} does not serve, or its replicas lag behind";
+    private static string Explain(GroupCursor cursor) => $"{cursor.Description} does not serve, or its replicas lag behind";
 }

@@ -2,7 +2,6 @@ using Akka.Hosting;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Feeds;
-using Keva.Node.Remoting;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
@@ -26,13 +25,8 @@ internal sealed class ChangeSource(
     /// <summary>Rises with each step of a move.</summary>
     public long LayoutNumber => directory.Table.Layout.Number;
 
-    /// <summary>The members that run a release without change feeds.</summary>
-    public IEnumerable<string> OlderMembers => views.Current.Members
-        .Where(member => member.Capabilities?.HasFlag(NodeAbilities.ChangeFeeds) == false)
-        .Select(member => member.Name);
-
     private IEnumerable<NodeId> Others => views.Current.Members
-        .Where(member => member.Id != views.Current.Self && member.Capabilities?.HasFlag(NodeAbilities.ChangeFeeds) == true)
+        .Where(member => member.Id != views.Current.Self && member.Capabilities is not null)
         .Select(member => member.Id);
 
     /// <summary>Brings the groups to a revision that includes every acknowledged write.</summary>

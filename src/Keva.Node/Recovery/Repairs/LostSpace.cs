@@ -2,7 +2,6 @@ using Keva.Node.Base.Text;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Node.Placement.Replicas;
-using Keva.Node.Remoting;
 using Keva.Node.Routing;
 using Keva.Raft;
 using Keva.Raft.Messages;
@@ -129,19 +128,12 @@ internal sealed class LostSpace
     private static KevaFailure DescribeUnanswered(MemberView[] nodes)
     {
         var silent = nodes.Where(node => node.Standing == MemberStanding.Silent).Select(node => node.Name).ToArray();
-        var old = nodes.Where(node => node.Capabilities?.HasFlag(NodeAbilities.SpaceRebuild) == false).Select(node => node.Name).ToArray();
         if (silent.Length > 0)
         {
             return new KevaFailure(
                 KevaError.PreconditionFailed,
                 $"The cluster still has {NameList.Join(silent)}, where the space may have a better replica. Nothing was done. "
                 + "Start the nodes with their directories. If their data is lost for good: keva cluster down-unreachable --force.");
-        }
-
-        if (old.Length > 0)
-        {
-            return new KevaFailure(
-                KevaError.UpgradeNeeded, $"{NameList.Join(old)} must first be started with the release of this node. Nothing was done.");
         }
 
         return new KevaFailure(

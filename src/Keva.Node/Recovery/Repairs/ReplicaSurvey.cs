@@ -3,7 +3,6 @@ using Keva.Node.Base;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Replicas;
-using Keva.Node.Remoting;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Raft.Messages;
@@ -52,7 +51,7 @@ internal sealed class ReplicaSurvey(ClusterViewHolder views, SpaceDirectory dire
     private Task<ReplicaReport[]> AskAllAsync(Space space, ClusterView view) =>
         Task.WhenAll(view.Members.Where(node => view.IsMember(node.Id)).Select(async node =>
         {
-            var canAnswer = node.Capabilities?.HasFlag(NodeAbilities.SpaceRebuild) == true && node.Standing != MemberStanding.Silent;
+            var canAnswer = node is { Capabilities: not null, Standing: not MemberStanding.Silent };
             return new ReplicaReport(node, canAnswer ? await AskUntilLoadedAsync(new FindReplica(space.Group, node.Id)) : NoAnswer);
         }));
 

@@ -1,8 +1,8 @@
 using System.Text;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Node.Placement.Replicas;
-using Keva.Node.Remoting;
 using Keva.Node.Routing;
 using Keva.Raft;
 using Keva.Raft.Membership;
@@ -122,7 +122,7 @@ internal sealed class ClusterHealthModel(int nodes)
         return new MemberView(Id(number), $"host{number}", $"h{number}:1", $"h{number}:2", MemberRole.Voter, status, 0, 0, null, null)
         {
             Standing = StandingOf(number),
-            Capabilities = NodeAbilities.SpaceRebuild,
+            Capabilities = LocalCapabilities.All,
         };
     }
 }

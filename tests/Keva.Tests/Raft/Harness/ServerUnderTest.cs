@@ -207,7 +207,8 @@ internal sealed class ServerUnderTest : IJournalPort, IPeerPort, IClientPort, IM
         TrimDisk();
     }
 
-    void IPeerPort.Send(NodeId to, GroupId group, RaftMessage message) => Sent.Add((to, message));
+    void IPeerPort.Send(NodeId to, GroupId group, RaftMessage message) =>
+        Sent.Add((to, ProbesLeaders ? message : message with { TermIdentity = 0 }));
 
     void IClientPort.ReadConfirmed(ConfirmedRead read) => Reads.Add(read);
 
@@ -241,11 +242,8 @@ internal sealed class ServerUnderTest : IJournalPort, IPeerPort, IClientPort, IM
     /// <summary>The follower that should lead only if no other can.</summary>
     public NodeId LastChoice { get; set; }
 
-    /// <summary>If false, the server takes its leaders for nodes of an older release.</summary>
+    /// <summary>If false, the server sends no probes and no identities of terms, so that a script can be its peer.</summary>
     public bool ProbesLeaders { get; init; }
-
-    /// <summary>If true, the server takes its peers for nodes that know no identities of terms.</summary>
-    public bool HasOlderPeers { get; set; }
 
     private RaftDriver Start()
     {
@@ -253,8 +251,7 @@ internal sealed class ServerUnderTest : IJournalPort, IPeerPort, IClientPort, IM
         var core = new RaftCore(options, Id, recovered.HardState, recovered.Log, recovered.Configuration, new FixedRandom(electionDelay))
         {
             IsLastResort = id => id == LastChoice,
-            AnswersProbes = _ => ProbesLeaders,
-            ComparesTerms = _ => ProbesLeaders && !HasOlderPeers,
+            TrustsEveryLeader = !ProbesLeaders,
         };
         return new RaftDriver(GroupId.Zero, options, core, new RaftPorts(this, this, Machine, Machine, this, this), recovered.Reset);
     }

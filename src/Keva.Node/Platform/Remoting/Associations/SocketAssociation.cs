@@ -22,7 +22,7 @@ internal readonly record struct AssociationEnd(string Reason, bool IsMalformed, 
 /// payloads share a system call, and on an idle connection each payload is sent at once.
 /// </summary>
 /// <remarks>
-/// If both nodes acknowledge payloads, the association can move to another connection. Akka notices only a delay.
+/// Both nodes acknowledge payloads, so the association can move to another connection. Akka notices only a delay.
 /// </remarks>
 internal sealed class SocketAssociation : AssociationHandle
 {
@@ -33,7 +33,7 @@ internal sealed class SocketAssociation : AssociationHandle
 
     private static readonly AssociationEnd ClosedHere = new("closed by this node", IsMalformed: false);
 
-    private readonly LaneLedger? ledger;
+    private readonly LaneLedger ledger = new();
     private readonly PeerCounters counters;
     private readonly int maxPayloadBytes;
     private readonly DisassociateInfo endInfo;
@@ -69,8 +69,7 @@ internal sealed class SocketAssociation : AssociationHandle
         this.endInfo = endInfo;
         Remote = connection.Remote;
         Version = connection.Version;
-        LaneId = Remote.Abilities.HasFlag(NodeAbilities.Relay) ? connection.Purpose.LaneId : 0;
-        ledger = LaneId == 0 ? null : new LaneLedger();
+        LaneId = connection.Purpose.LaneId;
 
         // Akka completes this source while an actor handles a message. The read loop must not start inside that actor's handler.
         ReadHandlerSource = new TaskCompletionSource<IHandleEventListener>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -82,13 +81,11 @@ internal sealed class SocketAssociation : AssociationHandle
     /// <summary>The protocol version that both sides use.</summary>
     public byte Version { get; }
 
-    /// <summary>The number by which both nodes know this lane; 0 if the lane has no acknowledgements, and so cannot move.</summary>
+    /// <summary>The number by which both nodes know this lane.</summary>
     public ulong LaneId { get; }
 
     /// <inheritdoc cref="AssociationLane.Attachments"/>
     public Attachments? Attachments { get; init; }
-
-    public bool CanAttach => LaneId != 0 && Remote.Abilities.HasFlag(NodeAbilities.Attachments);
 
     /// <summary>Completes when Akka.Remote has taken the association. From then on, Akka is notified when the association ends.</summary>
     public Task Taken => ReadHandlerSource.Task;
@@ -144,8 +141,7 @@ internal sealed class SocketAssociation : AssociationHandle
     }
 
     /// <summary>Call this once in each tick. Unread input may be an acknowledgement, so it shows that this node is the slow one.</summary>
-    public int CountStalledTicks() =>
-        ledger?.Tick() is > 0 and var ticks && !connection.Channel.HasUnreadBytes ? ticks : 0;
+    public int CountStalledTicks() => ledger.Tick() is > 0 and var ticks && !connection.Channel.HasUnreadBytes ? ticks : 0;
 
     /// <summary>
     /// Sends an acknowledgement if any bytes have arrived since the last call, or wait to be read. So neither a slow link nor a busy
@@ -153,11 +149,6 @@ internal sealed class SocketAssociation : AssociationHandle
     /// </summary>
     public void AcknowledgeProgress()
     {
-        if (ledger is null)
-        {
-            return;
-        }
-
         var progress = ledger.Received + connection.Reader.PayloadBytes;
         if (progress != acknowledgedProgress || connection.Channel.HasUnreadBytes)
         {
@@ -342,13 +333,13 @@ internal sealed class SocketAssociation : AssociationHandle
     private string? Apply(FrameResult frame) => frame.Type switch
     {
         FrameType.Payload => null,
-        FrameType.Attachment => ledger is null || Attachments is null ? "an attachment came where it has no place" : null,
+        FrameType.Attachment => Attachments is null ? "an attachment came where it has no place" : null,
         _ => ApplyCount(frame),
     };
 
     private string? ApplyCount(FrameResult frame)
     {
-        if (ledger is null || frame.Type is not (FrameType.Acknowledgement or FrameType.Resumption))
+        if (frame.Type is not (FrameType.Acknowledgement or FrameType.Resumption))
         {
             return "a greeting came where it has no place";
         }
@@ -360,11 +351,6 @@ internal sealed class SocketAssociation : AssociationHandle
 
     private bool IsNew(int length)
     {
-        if (ledger is null)
-        {
-            return true;
-        }
-
         var isNew = ledger.OnArrived(length, out var isDue);
         if (isDue)
         {
@@ -385,7 +371,7 @@ internal sealed class SocketAssociation : AssociationHandle
 
             while (!isLeavingConnection && await queue.WaitAsync())
             {
-                if (ledger?.KeptBytes > MaxBytesInFlight + maxPayloadBytes)
+                if (ledger.KeptBytes > MaxBytesInFlight + maxPayloadBytes)
                 {
                     return new AssociationEnd($"{Remote.Name} does not acknowledge what it reads", IsMalformed: true);
                 }
@@ -419,7 +405,7 @@ internal sealed class SocketAssociation : AssociationHandle
         {
             if (!payload.Body.IsEmpty)
             {
-                ledger?.OnSending(payload);
+                ledger.OnSending(payload);
                 batch.Append(Version, payload.Type, payload.Body);
                 taken += payload.Body.Length;
             }
@@ -429,7 +415,7 @@ internal sealed class SocketAssociation : AssociationHandle
         {
             // A full fence: the count must include every payload whose request for an acknowledgement is erased here.
             Interlocked.Exchange(ref isAcknowledgementDue, false);
-            AppendCount(batch, FrameType.Acknowledgement, ledger!.Received);
+            AppendCount(batch, FrameType.Acknowledgement, ledger.Received);
         }
 
         return taken;
@@ -437,7 +423,7 @@ internal sealed class SocketAssociation : AssociationHandle
 
     private async Task RepeatUnacknowledgedAsync(FrameBatch batch)
     {
-        var (before, payloads) = ledger!.Unacknowledged();
+        var (before, payloads) = ledger.Unacknowledged();
         AppendCount(batch, FrameType.Resumption, before);
         AppendCount(batch, FrameType.Acknowledgement, ledger.Received);
         foreach (var payload in payloads)

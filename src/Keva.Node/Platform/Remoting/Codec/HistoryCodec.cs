@@ -15,20 +15,18 @@ internal static class HistoryCodec
         CommittedIndex = message.Committed.Index.Value,
         CommittedTerm = message.Committed.Term.Value,
         DisputedHashIndex = message.DisputedHash.Value,
-        WantsTerms = message.WantsTerms,
+        WantsTerms = true,
     };
 
     public static HistoryProbe FromWire(Wire.HistoryProbe wire, ref FieldChecks checks)
     {
         var term = checks.PositiveTerm(wire.Term);
+        checks.Require(wire.WantsTerms, "it does not ask for the terms");
         return new HistoryProbe(
             term,
             wire.Number,
             checks.Entry(wire.CommittedIndex, wire.CommittedTerm, term, "the committed entry"),
-            checks.Index(wire.DisputedHashIndex, "the state hash's index"))
-        {
-            WantsTerms = wire.WantsTerms,
-        };
+            checks.Index(wire.DisputedHashIndex, "the state hash's index"));
     }
 
     public static Wire.HistoryAnswer ToWire(HistoryAnswer message) => new()

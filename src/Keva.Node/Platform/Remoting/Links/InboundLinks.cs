@@ -44,11 +44,7 @@ internal sealed class InboundLinks(
         var association = await lanes[lane].AcceptAsync(connection);
         try
         {
-            if (association.LaneId != 0)
-            {
-                movable[key] = association;
-            }
-
+            movable[key] = association;
             onAssociated(association);
             var end = await association.Ended;
             return end.IsMalformed ? end.Reason : null;

@@ -62,7 +62,7 @@ internal sealed class LinkMonitor(TransportSettings settings, RouteDialer dialer
         {
             var (route, outdated) = BeginAttempt(address, greeting);
             using var attempt = CancellationTokenSource.CreateLinkedTokenSource(closing, outdated);
-            var purpose = new ConnectionPurpose(PurposeKind.NewLane, greeting.Abilities.HasFlag(NodeAbilities.Relay) ? NewLaneId() : 0);
+            var purpose = new ConnectionPurpose(PurposeKind.NewLane, NewLaneId());
             try
             {
                 var association = associate(await dialer.DialAsync(route, name, greeting, purpose, attempt.Token));
@@ -89,7 +89,7 @@ internal sealed class LinkMonitor(TransportSettings settings, RouteDialer dialer
                 lanes.ForEach(static lane => lane.Association.AcknowledgeProgress());
             }
 
-            if (own?.Abilities.HasFlag(NodeAbilities.Relay) != true)
+            if (own is null)
             {
                 return;
             }
@@ -220,7 +220,7 @@ internal sealed class LinkMonitor(TransportSettings settings, RouteDialer dialer
         link.CancelOutdatedAttempts();
         foreach (var lane in link.Lanes)
         {
-            if (lane.Generation != link.Policy.Generation && lane.Association.LaneId != 0 && !lane.IsMoving && ticks >= lane.MayMoveAt)
+            if (lane.Generation != link.Policy.Generation && !lane.IsMoving && ticks >= lane.MayMoveAt)
             {
                 StartMove(link, lane);
             }

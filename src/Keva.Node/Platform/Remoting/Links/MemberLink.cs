@@ -9,7 +9,6 @@ internal sealed class MemberLink(PeerTarget member, RoutePolicy policy)
     private CancellationTokenSource outdated = new();
     private NodeId relay;
     private int disconnectedTicks;
-    private bool isOlderRelease;
 
     public PeerTarget Member { get; set; } = member;
 
@@ -21,12 +20,12 @@ internal sealed class MemberLink(PeerTarget member, RoutePolicy policy)
     public CancellationToken Outdated => outdated.Token;
 
     /// <summary>Whether the member can be this node's relay, or the target of a splice in this node.</summary>
-    public bool IsDirect => policy.Relay.IsNone && Lanes.Exists(static lane => lane.Association.LaneId != 0 && lane.Route.Relay is null);
+    public bool IsDirect => policy.Relay.IsNone && Lanes.Exists(static lane => lane.Route.Relay is null);
 
     /// <summary>The name of the member through which a working lane goes; null if there is no such lane.</summary>
     public string? RelayInUse => policy.IsStalled ? null : Lanes.Find(static lane => lane.Route.Relay is not null)?.Route.Relay!.Name;
 
-    /// <summary>Call this once in each tick. Returns 0 for a release that knows neither acknowledgements nor probes.</summary>
+    /// <summary>Call this once in each tick.</summary>
     public int CountStalledTicks()
     {
         var isConnected = Lanes.Exists(static lane => lane.Name == PeerLane.Control)
@@ -34,11 +33,10 @@ internal sealed class MemberLink(PeerTarget member, RoutePolicy policy)
         var worst = disconnectedTicks = isConnected ? 0 : disconnectedTicks + 1;
         foreach (var lane in Lanes)
         {
-            isOlderRelease = lane.Association.LaneId == 0;
             worst = Math.Max(worst, lane.Association.CountStalledTicks());
         }
 
-        return isOlderRelease ? 0 : worst;
+        return worst;
     }
 
     /// <summary>The lane has a new connection. That connection is as good as a later one, unless the route has changed meanwhile.</summary>

@@ -51,7 +51,7 @@ internal sealed class RouteDialer(PeerNetworkOptions options, PeerTls? tls)
         try
         {
             using var connection = await DialAsync(route, PeerLane.Bulk, own, new ConnectionPurpose(PurposeKind.Probe), deadline.Token);
-            if (connection.Remote.Node != route.Peer || !connection.Remote.Abilities.HasFlag(NodeAbilities.Relay))
+            if (connection.Remote.Node != route.Peer)
             {
                 return false;
             }

@@ -17,8 +17,8 @@ internal enum PurposeKind
     Splice = 3,
 }
 
-/// <summary>Why a node opens a connection. Older releases know only the default: a new lane without acknowledgements.</summary>
-/// <param name="LaneId">A random number by which both nodes know a lane; 0 for a lane that cannot move.</param>
+/// <summary>Why a node opens a connection.</summary>
+/// <param name="LaneId">A random number by which both nodes know a lane; 0 for a probe.</param>
 /// <param name="Relay">The member through which the connection goes; none if the connection is direct.</param>
 /// <param name="Target">For a splice: the member to reach.</param>
 internal readonly record struct ConnectionPurpose(PurposeKind Kind, ulong LaneId = 0, NodeId Relay = default, NodeId Target = default);

@@ -111,12 +111,12 @@ internal sealed class OutboundConnection : IPeerConnection
             return false;
         }
 
-        var attaches = encoded.Tail.Length >= Attachments.MinBytes && to.Association.CanAttach;
+        var attaches = encoded.Tail.Length >= Attachments.MinBytes;
         if (attaches || to.Latest?.TryAdd(group, encoded, (int)length) != true)
         {
             var bundle = new OutgoingBundle(greeting.Node, OnWritten) { AttachTo = attaches ? to.Association : null };
             bundle.TryAdd(group, encoded, (int)length);
-            to.Latest = to.ReadsBundles && !attaches && length < OutgoingBundle.MaxBytes ? bundle : null;
+            to.Latest = !attaches && length < OutgoingBundle.MaxBytes ? bundle : null;
             to.Receiver.Tell(bundle, ActorRefs.NoSender);
         }
 
@@ -182,8 +182,7 @@ internal sealed class OutboundConnection : IPeerConnection
             return (await association.Ended, known);
         }
 
-        var readsBundles = remote.Abilities.HasFlag(NodeAbilities.Bundles);
-        peer = new Peer(association, receiver, association.Version, traffic.Of(remote.Name), readsBundles);
+        peer = new Peer(association, receiver, association.Version, traffic.Of(remote.Name));
         if (known is null)
         {
             events.OnConnected(remote);
@@ -223,7 +222,7 @@ internal sealed class OutboundConnection : IPeerConnection
 
     private void OnWritten(long bytes) => Interlocked.Add(ref bytesInAkka, -bytes);
 
-    private sealed record Peer(SocketAssociation Association, IActorRef Receiver, byte Version, PeerCounters Counters, bool ReadsBundles)
+    private sealed record Peer(SocketAssociation Association, IActorRef Receiver, byte Version, PeerCounters Counters)
     {
         /// <summary>The bundle that Akka got last, if further messages may be able to join it.</summary>
         public OutgoingBundle? Latest { get; set; }

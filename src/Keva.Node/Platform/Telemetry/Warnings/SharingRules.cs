@@ -2,7 +2,6 @@ using System.Globalization;
 using Keva.Node.Base.Text;
 using Keva.Node.Platform.Memory;
 using Keva.Node.Platform.Usage;
-using Keva.Node.Remoting;
 using Keva.Node.Telemetry.Warnings;
 
 namespace Keva.Node.Platform.Telemetry.Warnings;
@@ -67,18 +66,14 @@ internal sealed class FillingQuotaRule : IWarningRule
     }
 }
 
-/// <summary>Warns if a member runs a release without quotas, and on the leader also if a member has other quotas.</summary>
+/// <summary>Warns on the leader if a member has other quotas.</summary>
 internal sealed class OtherQuotasRule : IWarningRule
 {
     public string Code => "quotas_differ";
 
     public Finding? Evaluate(NodeMeasurements measurements)
     {
-        var others = measurements.View.Members
-            .Where(member => member.HasOtherQuotas
-                || (measurements.Quotas.Count > 0 && member.Capabilities?.HasFlag(NodeAbilities.Quotas) == false))
-            .Select(member => member.Name)
-            .ToArray();
+        var others = measurements.View.Members.Where(member => member.HasOtherQuotas).Select(member => member.Name).ToArray();
         if (others.Length == 0)
         {
             return null;
@@ -86,7 +81,7 @@ internal sealed class OtherQuotasRule : IWarningRule
 
         return new Finding(
             $"store.quotas differs between this node and {NameList.Join(others)}.",
-            "Give all nodes the same quotas, and release 1.2 or later. A Raft group enforces only the prefixes that its leader knows.");
+            "Give all nodes the same quotas. A Raft group enforces only the prefixes that its leader knows.");
     }
 }
 

@@ -58,7 +58,7 @@ public sealed class VoteSuccessionTests
     public void A_stop_ends_the_wait_for_a_silent_voter() => Assert.Equal("+4 -3", Decide("V V! V? L", FiveVoters, after: TimeSpan.Zero));
 
     [Fact]
-    public void Beside_an_older_release_a_learner_only_adds_a_vote() =>
+    public void In_a_group_that_moves_no_votes_a_learner_only_adds_a_vote() =>
         Assert.Equal("+4", Decide("V V V? L", FiveVoters, canMoveVotes: false));
 
     [Theory]

@@ -97,7 +97,6 @@ internal static class Samples
         ("HistoryProbe", new HistoryProbe(new Term(7), 9, new EntryId(new LogIndex(40), new Term(6)), new LogIndex(32))),
         ("HistoryAnswer", new HistoryAnswer(
             new Term(7), 9, new EntryId(new LogIndex(40), new Term(6)), LacksCommitted: true, IsHashConfirmed: true, IsEstablished: true)),
-        ("HistoryProbe for terms", new HistoryProbe(new Term(7), 9, Id(40, 6), LogIndex.Zero) { WantsTerms = true }),
         ("HistoryAnswer with terms", new HistoryAnswer(new Term(7), 9, Id(40, 6), false, false, IsEstablished: true)
         {
             Terms = TermHistory.Empty.Begin(Id(41, 6), TermHistory.FirstEntry(Id(42, 7), identity: 0xabcd)),

@@ -25,10 +25,7 @@ internal sealed class LinkedNode : IAsyncDisposable
         var settings = SettingsLoader.Load(new StartOptions { Set = folder.SettingsOf(name) }).Settings!;
         Options = new PeerNetworkOptions(settings.Transport with { HandshakeTimeout = TimeSpan.FromMinutes(1) }, new TestAdmission().Peers);
         Certificates = new CertificateStore(settings.Security);
-        Hello = new PeerHello("keva", new ClusterId(1), new NodeId(id), name, "", "", "", null)
-        {
-            Abilities = NodeAbilities.Relay | NodeAbilities.Attachments,
-        };
+        Hello = new PeerHello("keva", new ClusterId(1), new NodeId(id), name, "", "", "", null);
         Inbound = new RecordingPeers(Hello);
         Network = new RemotePeerNetwork(name, Hello.Node, change?.Invoke(Options) ?? Options, new PeerTls(Certificates));
         Network.Listen("127.0.0.1", 0, Inbound);

@@ -108,11 +108,11 @@ public sealed class MoveTests
     }
 
     [Fact]
-    public void A_session_key_blocks_a_move_until_its_session_ends()
+    public void A_key_of_an_etcd_lease_blocks_a_move_until_the_lease_ends()
     {
-        var session = SystemKeys.Session(7);
+        var session = Leases.KeyOf(7);
         cluster.Apply("", Transaction.Of(TransactionStep.Set(session, BitConverter.GetBytes(1000L)) with { TimeToLive = 1000 }));
-        cluster.Apply("", Transaction.Of(TransactionStep.Set(Bytes("leader"), default) with { Session = 7 }));
+        cluster.Apply("", Transaction.Of(TransactionStep.Set(Bytes("leader"), default) with { Session = Leases.SessionOf(7) }));
         cluster.Spread(parts: 2);
 
         cluster.RunUntil(() => cluster.Layout.Obstacle.Contains("'leader'", StringComparison.Ordinal));

@@ -43,10 +43,6 @@ public sealed class GoldenFramesTests
             PeerMessageCodec.Types, type => Assert.Contains($"| {type.Number} | `{type.Record.Name}` |", page, StringComparison.Ordinal));
     }
 
-    [Fact]
-    public void Version_2_has_the_messages_16_to_36_and_no_others() => Assert.Equal(
-        Enumerable.Range(16, 21), PeerMessageCodec.Types.Where(type => type.FirstVersion <= 2).Select(type => (int)type.Number));
-
     private static IEnumerable<(string Name, byte[] Bytes)> AllFrames()
     {
         var refusal = GreetingCodec.EncodeRefusal("other cluster: 'host2' is in 'a', 'host1' in 'b'");

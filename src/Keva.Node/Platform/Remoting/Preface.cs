@@ -10,11 +10,7 @@ public readonly record struct Preface(byte LowestVersion, byte HighestVersion)
     public const int Size = 8;
 
     /// <summary>The protocol versions that this program speaks.</summary>
-    public static readonly Preface Own = new(2, 3);
-
-    // The protocol version of Keva's first release, which did not use Akka.Remote. Later releases cannot talk to that release. With this
-    // one exception, each release speaks the previous protocol version as well as its own.
-    private const byte LastWithoutAkka = 1;
+    public static readonly Preface Own = new(3, 3);
 
     private static ReadOnlySpan<byte> Magic => "KEVA"u8;
 
@@ -66,9 +62,9 @@ public readonly record struct Preface(byte LowestVersion, byte HighestVersion)
         }
 
         problem = $"no common protocol version: this node speaks {this}, the peer {remote}";
-        if (HighestVersion > LastWithoutAkka && remote.HighestVersion == LastWithoutAkka)
+        if (remote.HighestVersion < LowestVersion)
         {
-            problem += "; the two releases cannot run side by side: stop all nodes, and start them with the newer one";
+            problem += "; the peer's release is too old: stop all nodes, then start them with the new program";
         }
 
         return 0;

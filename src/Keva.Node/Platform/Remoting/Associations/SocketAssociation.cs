@@ -68,7 +68,6 @@ internal sealed class SocketAssociation : AssociationHandle
         this.maxPayloadBytes = maxPayloadBytes;
         this.endInfo = endInfo;
         Remote = connection.Remote;
-        Version = connection.Version;
         LaneId = connection.Purpose.LaneId;
 
         // Akka completes this source while an actor handles a message. The read loop must not start inside that actor's handler.
@@ -77,9 +76,6 @@ internal sealed class SocketAssociation : AssociationHandle
     }
 
     public PeerHello Remote { get; }
-
-    /// <summary>The protocol version that both sides use.</summary>
-    public byte Version { get; }
 
     /// <summary>The number by which both nodes know this lane.</summary>
     public ulong LaneId { get; }
@@ -406,7 +402,7 @@ internal sealed class SocketAssociation : AssociationHandle
             if (!payload.Body.IsEmpty)
             {
                 ledger.OnSending(payload);
-                batch.Append(Version, payload.Type, payload.Body);
+                batch.Append(connection.Version, payload.Type, payload.Body);
                 taken += payload.Body.Length;
             }
         }
@@ -434,7 +430,7 @@ internal sealed class SocketAssociation : AssociationHandle
                 batch.Clear();
             }
 
-            batch.Append(Version, payload.Type, payload.Body);
+            batch.Append(connection.Version, payload.Type, payload.Body);
         }
 
         await connection.Channel.SendAsync(batch);
@@ -444,7 +440,7 @@ internal sealed class SocketAssociation : AssociationHandle
     {
         var body = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(body, count);
-        batch.Append(Version, type, body);
+        batch.Append(connection.Version, type, body);
     }
 
     private AssociationEnd Lost(Exception exception) =>

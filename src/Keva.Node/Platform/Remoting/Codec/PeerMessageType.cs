@@ -5,7 +5,7 @@ using Keva.Raft.Messages;
 namespace Keva.Node.Platform.Remoting.Codec;
 
 /// <summary>A row of <see cref="PeerMessageCodec.Types"/>: how one kind of message goes over the wire.</summary>
-internal abstract class PeerMessageType(byte number, byte firstVersion, Type record)
+internal abstract class PeerMessageType(byte number, Type record)
 {
     /// <summary>
     /// Checks the fields of a parsed message, and builds the C# record for the message. May return null after recording a problem in
@@ -18,31 +18,25 @@ internal abstract class PeerMessageType(byte number, byte firstVersion, Type rec
 
     public byte Number => number;
 
-    /// <summary>
-    /// The first protocol version that contains the message. Nodes that speak an older version are never sent this message.
-    /// </summary>
-    public byte FirstVersion => firstVersion;
-
     /// <summary>The message's record in <c>Keva.Raft.Messages</c>.</summary>
     public Type Record => record;
 
     /// <summary>Defines a message without a tail.</summary>
     public static PeerMessageType Create<TMessage, TWire>(
-        byte number, byte firstVersion, MessageParser<TWire> parser, Func<TMessage, TWire> encode, FromWire<TWire, TMessage> decode)
+        byte number, MessageParser<TWire> parser, Func<TMessage, TWire> encode, FromWire<TWire, TMessage> decode)
         where TMessage : RaftMessage
-        where TWire : IMessage<TWire> => new Plain<TMessage, TWire>(number, firstVersion, DiscardUnknown(parser), encode, decode);
+        where TWire : IMessage<TWire> => new Plain<TMessage, TWire>(number, DiscardUnknown(parser), encode, decode);
 
     /// <summary>
     /// Defines a message that carries most of its data in the field <c>tail</c>, which is not copied (see <see cref="TailField"/>).
     /// </summary>
     public static PeerMessageType Create<TMessage, TWire>(
         byte number,
-        byte firstVersion,
         MessageParser<TWire> parser,
         Func<TMessage, (TWire Head, ReadOnlyMemory<byte> Tail)> encode,
         FromWireWithTail<TWire, TMessage> decode)
         where TMessage : RaftMessage
-        where TWire : IMessage<TWire> => new WithTail<TMessage, TWire>(number, firstVersion, DiscardUnknown(parser), encode, decode);
+        where TWire : IMessage<TWire> => new WithTail<TMessage, TWire>(number, DiscardUnknown(parser), encode, decode);
 
     public abstract EncodedMessage Encode(RaftMessage message);
 
@@ -96,8 +90,8 @@ internal abstract class PeerMessageType(byte number, byte firstVersion, Type rec
     }
 
     private sealed class Plain<TMessage, TWire>(
-        byte number, byte firstVersion, MessageParser<TWire> parser, Func<TMessage, TWire> encode, FromWire<TWire, TMessage> decode)
-        : PeerMessageType(number, firstVersion, typeof(TMessage))
+        byte number, MessageParser<TWire> parser, Func<TMessage, TWire> encode, FromWire<TWire, TMessage> decode)
+        : PeerMessageType(number, typeof(TMessage))
         where TMessage : RaftMessage
         where TWire : IMessage<TWire>
     {
@@ -112,11 +106,10 @@ internal abstract class PeerMessageType(byte number, byte firstVersion, Type rec
 
     private sealed class WithTail<TMessage, TWire>(
         byte number,
-        byte firstVersion,
         MessageParser<TWire> parser,
         Func<TMessage, (TWire Head, ReadOnlyMemory<byte> Tail)> encode,
         FromWireWithTail<TWire, TMessage> decode)
-        : PeerMessageType(number, firstVersion, typeof(TMessage))
+        : PeerMessageType(number, typeof(TMessage))
         where TMessage : RaftMessage
         where TWire : IMessage<TWire>
     {

@@ -189,7 +189,7 @@ internal sealed class InboundConnection
             batch.Append(Preface.Own);
             var version = Preface.Own.Agree(preface.Value, out var disagreement);
             var result = version == 0
-                ? new HandshakeResult(disagreement)
+                ? new HandshakeResult(await WithPeerNameAsync(disagreement, reader, deadline))
                 : await AnswerHandshakeAsync(version, channel, reader, batch, deadline);
             if (result.Rejection is not { } problem)
             {
@@ -205,6 +205,16 @@ internal sealed class InboundConnection
         {
             return new HandshakeResult(TimeoutReason);
         }
+    }
+
+    /// <summary>Puts the peer's name and release in front of the reason, if its greeting can be read.</summary>
+    private async Task<string> WithPeerNameAsync(string reason, FrameReader reader, CancellationToken deadline)
+    {
+        var frame = await reader.ReadAsync(FrameHeader.HandshakeVersion, options.MaxHandshakeBytes, deadline);
+        return frame is { Type: FrameType.Greeting, Problem: null }
+            && GreetingCodec.TryDecode(frame.Body.Span, out var remote, out _, out _)
+            ? $"'{remote.Name}' runs Keva {remote.SoftwareVersion}: {reason}"
+            : reason;
     }
 
     private async Task<HandshakeResult> HandOverToGossipAsync(

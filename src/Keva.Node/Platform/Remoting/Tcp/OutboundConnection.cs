@@ -80,11 +80,6 @@ internal sealed class OutboundConnection : IPeerConnection
         }
 
         var encoded = PeerMessageCodec.Encode(message);
-        if (encoded.Type.FirstVersion > to.Version)
-        {
-            return false;
-        }
-
         var length = encoded.Length;
         if (length > options.Settings.MaxFrameBytes)
         {
@@ -182,7 +177,7 @@ internal sealed class OutboundConnection : IPeerConnection
             return (await association.Ended, known);
         }
 
-        peer = new Peer(association, receiver, association.Version, traffic.Of(remote.Name));
+        peer = new Peer(association, receiver, traffic.Of(remote.Name));
         if (known is null)
         {
             events.OnConnected(remote);
@@ -222,7 +217,7 @@ internal sealed class OutboundConnection : IPeerConnection
 
     private void OnWritten(long bytes) => Interlocked.Add(ref bytesInAkka, -bytes);
 
-    private sealed record Peer(SocketAssociation Association, IActorRef Receiver, byte Version, PeerCounters Counters)
+    private sealed record Peer(SocketAssociation Association, IActorRef Receiver, PeerCounters Counters)
     {
         /// <summary>The bundle that Akka got last, if further messages may be able to join it.</summary>
         public OutgoingBundle? Latest { get; set; }

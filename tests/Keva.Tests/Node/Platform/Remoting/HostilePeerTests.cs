@@ -90,7 +90,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
         await outsider.SendAsync((byte[])[.. Samples.PrefaceBytes(new Preface(4, 5)), 1, 2, 3]);
         outsider.EndSending();
 
-        const string Expected = "no common protocol version: this node speaks versions 2 to 3, the peer versions 4 to 5";
+        const string Expected = "no common protocol version: this node speaks version 3, the peer versions 4 to 5";
         var answer = await outsider.ReadToEndAsync();
 
         Assert.Equal(Samples.HandshakeOf(FrameType.Refusal, GreetingCodec.EncodeRefusal(Expected)), answer);
@@ -98,14 +98,17 @@ public sealed class HostilePeerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_handshake_with_the_first_release_advises_stopping_all_nodes()
+    public async Task The_refusal_of_an_older_protocol_names_the_peer_and_advises_stopping_all_nodes()
     {
-        const string Advice = "stop all nodes, and start them with the newer one";
+        const string Advice = "stop all nodes, then start them with the new program";
         using var old = await RawPeer.DialAsync(server);
-        await old.SendAsync(Samples.PrefaceBytes(new Preface(1, 1)));
+        var greeting = Samples.GreetingOf(Samples.Unformed with { SoftwareVersion = "0.2.0" }, PeerLane.Control);
+        await old.SendAsync((byte[])[.. Samples.PrefaceBytes(new Preface(2, 2)), .. greeting[Preface.Size..]]);
         old.EndSending();
         await old.ReadToEndAsync();
-        Assert.Contains(Advice, (await inbound.NextRejection()).Reason, StringComparison.Ordinal);
+        var reason = (await inbound.NextRejection()).Reason;
+        Assert.StartsWith("'host1' runs Keva 0.2.0", reason, StringComparison.Ordinal);
+        Assert.EndsWith(Advice, reason, StringComparison.Ordinal);
 
         using var oldServer = new SilentServer();
         var events = new RecordingEvents();
@@ -290,7 +293,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
         ]);
 
         Assert.Equal(
-            $"{mute.Address}: no common protocol version: this node speaks versions 2 to 3, the peer versions 4 to 5", await events.Closed);
+            $"{mute.Address}: no common protocol version: this node speaks version 3, the peer versions 4 to 5", await events.Closed);
     }
 
     [Fact]

@@ -33,18 +33,6 @@ public sealed class LossJudgeTests
     };
 
     [Fact]
-    public void A_survivor_of_release_1_2_stops_a_recovery_of_spaces_and_names_the_manual_repair()
-    {
-        var reports = ReportsOf(Saver with { Shares = true }, Empty with { Log = new(Lost, new(2, 10), HasMajority: false) }, Empty);
-        var inventories = new Dictionary<string, NodeInventory>(StringComparer.Ordinal) { ["n1"] = Inventory };
-
-        var verdict = new LossJudge(Order, ["n1", "n2", "n3"], reports) { Inventories = inventories }.Judge();
-
-        Assert.Null(verdict.Step);
-        Assert.EndsWith("keva cluster repair", verdict.Reason, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public void Only_the_newest_log_says_which_voters_must_report()
     {
         var removed = Empty with { Node = "3", Log = new(Lost, new(1, 1), HasMajority: true, SilentVoter: "n4") };

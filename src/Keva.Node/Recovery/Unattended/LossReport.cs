@@ -22,8 +22,8 @@ internal sealed record LossReport(string Node, DesiredState Desired, IReadOnlyLi
     /// <summary>The cluster that a node without data has tried to join; null for any other node.</summary>
     public string? Joins { get; init; }
 
-    /// <summary>Whether the node shares a <see cref="NodeInventory"/> for a recovery. Release 1.2 does not.</summary>
-    public bool Shares { get; init; }
+    /// <summary>Nodes of 1.3.0 wait for the <see cref="NodeInventory"/> of a node only if its report has this field.</summary>
+    public bool Shares { get; } = true;
 
     /// <summary>The newest state of the lost cluster in the node's backups; null if they have none.</summary>
     public SavedOffer? Offer { get; init; }

@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Hosting;
 using Keva.Api;
 using Keva.Node.Base;
-using Keva.Node.Base.Text;
 using Keva.Node.Configuration;
 using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
@@ -110,7 +109,6 @@ internal sealed class LossWatch(
         {
             Log = DescribeLog(view),
             Joins = views.IsBlank ? view.ClusterId : null,
-            Shares = true,
             Offer = findings.Newest is null ? null : OfferOf(findings.Newest),
             HasProblem = problem is not null,
             Vote = vote,
@@ -142,14 +140,6 @@ internal sealed class LossWatch(
         if (views.Current.ClusterId != desired.Lost && DescribeReplacement(expected) is { } replacement)
         {
             return new LossVerdict(replacement);
-        }
-
-        var dissenters = reports.Where(one => one.Value is { Shares: false, Vote: not null } && one.Value.Vote != vote).ToArray();
-        if (vote is not null && dissenters.Length > 0)
-        {
-            return new LossVerdict(
-                $"{vote} has the newest state, but release 1.2 on {NameList.Join(dissenters.Select(one => one.Key))} chooses another node. "
-                + $"Start all nodes with this release, name a source, or use {RecoveryAdvice.ManualRepair}");
         }
 
         if (verdict.Reason is null || problem is null)

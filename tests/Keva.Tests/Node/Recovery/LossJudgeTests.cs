@@ -1,7 +1,9 @@
+using System.Text;
 using Keva.Api;
 using Keva.Node.Configuration;
 using Keva.Node.Recovery.Repairs;
 using Keva.Node.Recovery.Unattended;
+using Keva.Store.Commands;
 using Keva.Tests.Node.Placement.Backups;
 
 namespace Keva.Tests.Node.Recovery;
@@ -31,6 +33,18 @@ public sealed class LossJudgeTests
         Backup = SampleBackup.Description with { ClusterId = Lost, Revision = 7, Main = new(2, 10), Spaces = [new("a/", 1, 2, 10, false)] },
         Table = new GroupTable([new([.. "a/"u8], [1])], [Other], CommandVersion: 15, Revision: 5),
     };
+
+    [Fact]
+    public void A_recovery_waits_for_the_inventory_of_every_node()
+    {
+        var verdict = new LossJudge(Order, ["n1", "n2", "n3"], ReportsOf(Saver, Empty, Empty)).Judge();
+
+        Assert.True(verdict is { Step: null, IsPending: true });
+    }
+
+    [Fact]
+    public void A_report_tells_nodes_of_1_3_0_to_wait_for_the_inventory() =>
+        Assert.Contains("\"shares\":true", Encoding.UTF8.GetString(Empty.Encode()), StringComparison.Ordinal);
 
     [Fact]
     public void Only_the_newest_log_says_which_voters_must_report()
@@ -98,5 +112,22 @@ public sealed class LossJudgeTests
     private static SortedDictionary<string, LossReport> ReportsOf(params LossReport[] reports) =>
         new(reports.Index().ToDictionary(one => $"n{one.Index + 1}", one => one.Item), StringComparer.Ordinal);
 
-    private static LossVerdict Judge(params LossReport[] reports) => new LossJudge(Order, ["n1", "n2", "n3"], ReportsOf(reports)).Judge();
+    private static LossVerdict Judge(params LossReport[] reports)
+    {
+        var named = ReportsOf(reports);
+        var inventories = named.ToDictionary(one => one.Key, one => InventoryOf(one.Key, one.Value), StringComparer.Ordinal);
+        return new LossJudge(Order, ["n1", "n2", "n3"], named) { Inventories = inventories }.Judge();
+    }
+
+    private static NodeInventory InventoryOf(string name, LossReport report)
+    {
+        var main = report.Log is { } log ? new ReplicaModel(log.Last, Voters: [], null, null, Revision: 0, null, null) : null;
+        return new NodeInventory(new ReplicasModel(name, report.Node, report.Log?.Cluster, [], [new("", 0, Refill: null, main)]), Order)
+        {
+            Backup = report.Offer is { } offer
+                ? SampleBackup.Description with { ClusterId = Lost, Revision = offer.Revision, Main = offer.Last, Spaces = null }
+                : null,
+            Table = main is null ? null : new GroupTable([], [], CommandVersions.Latest, Revision: 0),
+        };
+    }
 }

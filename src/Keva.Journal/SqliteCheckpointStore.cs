@@ -168,7 +168,6 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
         try
         {
             DeleteIncoming(incomingPath);
-            CheckpointMigration.Run(path, incomingPath);
             var opened = CheckpointFile.OpenForWriting(path);
             DirectorySync.Flush(Path.GetDirectoryName(Path.GetFullPath(path))!);
             return opened;

@@ -19,10 +19,6 @@ internal static class NodeIdentityFile
     // The longest timeout that can be configured, in milliseconds.
     private const long MaxTimeout = 600_000;
 
-    // Format 1 does not say whether the node was admitted. In the release that wrote format 1, every node that belonged to a cluster
-    // counted as admitted.
-    private const int FormatWithoutAdmission = 1;
-
     public static ReadOnlyMemory<byte> Encode(NodeIdentity identity)
     {
         using var stream = new MemoryStream();
@@ -69,14 +65,14 @@ internal static class NodeIdentityFile
                 json.WriteBoolean("closed_by_default", value: true);
             }
 
-            json.WriteString("crc", Checksum(identity, Format));
+            json.WriteString("crc", Checksum(identity));
             json.WriteEndObject();
         }
 
         return stream.ToArray();
     }
 
-    /// <exception cref="WorkingDirectoryException">The bytes are not an identity, are damaged, or have a newer format.</exception>
+    /// <exception cref="WorkingDirectoryException">The bytes are not an identity, are damaged, or have another format.</exception>
     public static NodeIdentity Decode(ReadOnlyMemory<byte> bytes, string path)
     {
         try
@@ -91,12 +87,17 @@ internal static class NodeIdentityFile
                     + "Use the version of Keva that wrote it, or a newer one.");
             }
 
+            if (format < Format)
+            {
+                throw new WorkingDirectoryException($"{path} has format {format}, which is older than the first release of Keva.");
+            }
+
             var identity = new NodeIdentity(
                 NodeId.TryParse(json.GetProperty("node").GetString(), out var node) ? node : NodeId.None,
                 json.GetProperty("name").GetString() ?? "",
                 ParseHexadecimal(json.GetProperty("cluster").GetString()!),
                 json.GetProperty("first_configuration").GetBytesFromBase64(),
-                format == FormatWithoutAdmission || json.GetProperty("admitted").GetBoolean())
+                json.GetProperty("admitted").GetBoolean())
             {
                 ElectionTimeout = TimeSpan.FromMilliseconds(
                     json.TryGetProperty("election_timeout_ms", out var timeout) ? Math.Clamp(timeout.GetInt64(), 0, MaxTimeout) : 0),
@@ -112,9 +113,7 @@ internal static class NodeIdentityFile
                     ? KindOf(kind, path)
                     : JournalKind.Keva,
             };
-            if (format is Format or FormatWithoutAdmission
-                && !identity.Node.IsNone
-                && string.Equals(json.GetProperty("crc").GetString(), Checksum(identity, format), StringComparison.Ordinal))
+            if (!identity.Node.IsNone && string.Equals(json.GetProperty("crc").GetString(), Checksum(identity), StringComparison.Ordinal))
             {
                 return identity;
             }
@@ -139,19 +138,15 @@ internal static class NodeIdentityFile
         + $"{NodeReplacement.Advice}.",
         cause);
 
-    private static string Checksum(NodeIdentity identity, int format)
+    private static string Checksum(NodeIdentity identity)
     {
         var crc = new Crc32C();
-        crc.Add(format);
+        crc.Add(Format);
         crc.Add(unchecked((long)identity.Node.Value));
         crc.Add(Encoding.UTF8.GetBytes(identity.Name));
         crc.Add(unchecked((long)identity.Cluster));
         crc.Add(identity.FirstConfiguration.Span);
-        if (format > FormatWithoutAdmission)
-        {
-            crc.Add(identity.IsAdmitted ? 1 : 0);
-        }
-
+        crc.Add(identity.IsAdmitted ? 1 : 0);
         return crc.Value.ToString("x8", CultureInfo.InvariantCulture);
     }
 

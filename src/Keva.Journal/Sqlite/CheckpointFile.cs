@@ -69,8 +69,8 @@ internal sealed class CheckpointFile : IDisposable
     }
 
     /// <summary>
-    /// Creates a file for a received or converted checkpoint. After a crash, the node deletes the unfinished file when it restarts, so the
-    /// file need not be crash-safe. SQLite therefore keeps its rollback journal in memory, and uses it only to undo failed statements.
+    /// Creates a file for a received checkpoint. After a crash, the node deletes the unfinished file when it restarts, so the file need not
+    /// be crash-safe. SQLite therefore keeps its rollback journal in memory, and uses it only to undo failed statements.
     /// </summary>
     public static CheckpointFile Create(string path) => Open(
         path,
@@ -83,13 +83,6 @@ internal sealed class CheckpointFile : IDisposable
     /// </summary>
     public static CheckpointFile OpenSnapshot(string path) =>
         Open(path, SqliteDatabase.OpenReadOnly, verify: null, $"{SmallCache}; BEGIN");
-
-    /// <summary>
-    /// Opens an existing file, whatever its format is. If it does not have the present format, only
-    /// <see cref="ReadMetadata"/> works.
-    /// </summary>
-    public static CheckpointFile OpenAnyFormat(string path) =>
-        Open(path, SqliteDatabase.OpenOrCreate, verify: null, "PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=0");
 
     /// <summary>Syncs a file to disk, no matter which process wrote it. Does nothing if the file does not exist.</summary>
     public static void Sync(string filePath)

@@ -37,7 +37,7 @@ internal sealed record SqliteFormat(string Name, int ApplicationId, int Version,
         {
             throw new StorageException(new StorageProblem(
                 StorageProblemKind.Corrupt,
-                $"{path} has format {version}, which no version of Keva writes"));
+                $"{path} has format {version}, which is older than the first release of Keva"));
         }
     }
 }

@@ -228,6 +228,17 @@ public sealed class WorkingDirectoryTests : IDisposable
     }
 
     [Fact]
+    public void A_format_from_before_the_first_release_is_refused_with_an_explanation()
+    {
+        Open(Node).Dispose();
+        File.WriteAllText(IdentityPath, """{"format":1}""");
+
+        var refusal = Assert.Throws<WorkingDirectoryException>(() => Open(Node));
+
+        Assert.Contains("has format 1, which is older", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_half_written_replacement_of_the_identity_is_ignored()
     {
         MakeFormed(0xfeed);

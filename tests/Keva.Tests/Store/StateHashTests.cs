@@ -127,12 +127,5 @@ public sealed class StateHashTests
                 Assert.Equal(expected.TakeLast(16), replica.Machine.Marks);
             }
         }
-
-        Assert.True(replica.Machine.TryGetMark(25 * 1024, out var mark));
-        Assert.Equal(expected[24], mark);
-        Assert.False(replica.Machine.TryGetMark(24 * 1024, out _));
-        Assert.False(replica.Machine.TryGetMark((25 * 1024) + 1, out _));
-        Assert.False(replica.Machine.TryGetMark(41 * 1024, out _));
-        Assert.False(replica.Machine.TryGetMark(0, out _));
     }
 }

@@ -137,12 +137,6 @@ public sealed class StateMachine
         return taken;
     }
 
-    /// <summary>
-    /// Finds the mark (the recorded state hash) for this log index. There is none if the index is too old, or is not a multiple of the
-    /// interval between marks.
-    /// </summary>
-    public bool TryGetMark(long index, out StateMark mark) => marks.TryGet(index, out mark);
-
     public bool TryGet(ReadOnlySpan<byte> key, out KeyValueRecord record) => table.Records.TryGet(key, out record);
 
     /// <summary>

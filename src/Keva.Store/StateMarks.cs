@@ -44,19 +44,4 @@ internal sealed class StateMarks
         // The count never overflows: it is reduced by the size of the ring, which keeps the position in the ring the same.
         count = count + 1 == 2 * Capacity ? Capacity : count + 1;
     }
-
-    public bool TryGet(long index, out StateMark mark)
-    {
-        for (var i = 0; i < Math.Min(count, Capacity); i++)
-        {
-            if (ring[i].Index == index)
-            {
-                mark = ring[i];
-                return true;
-            }
-        }
-
-        mark = default;
-        return false;
-    }
 }

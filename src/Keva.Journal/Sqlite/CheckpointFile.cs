@@ -13,7 +13,7 @@ namespace Keva.Journal.Sqlite;
 /// </summary>
 internal sealed class CheckpointFile : IDisposable
 {
-    public const int ApplicationId = 0x4b76_4331;
+    private const int ApplicationId = 0x4b76_4331;
 
     // A node has a file for each of its Raft groups, and SQLite's caches lie outside of the node's memory plan. Blocks are read and written
     // in the order of their keys, so a cache helps only with the few pages on the way to the present block.

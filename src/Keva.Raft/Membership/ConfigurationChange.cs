@@ -23,8 +23,6 @@ public sealed record ConfigurationChange(
 
     public static ConfigurationChange ToPut(RaftMember member) => new([member], [], []);
 
-    public static ConfigurationChange ToPromote(NodeId learner) => new([], [learner], []);
-
     public static ConfigurationChange ToRemove(NodeId member) => new([], [], [member]);
 
     /// <summary>The new format version of the commands in the log; null for no change. Followers cannot request this change.</summary>

@@ -47,13 +47,6 @@ public sealed class CheckpointDelta : IReadOnlyCollection<RecordChange>
 
     internal bool IsReturned { get; set; }
 
-    /// <summary>
-    /// Whether this delta may be written to a checkpoint that is at the given index. False if the checkpoint lacks an earlier delta,
-    /// because the new metadata would describe a state that the checkpoint does not hold. Also false if the checkpoint is already ahead of
-    /// this delta. It does no harm if the checkpoint already has some of the changes, because each change contains the whole record.
-    /// </summary>
-    public bool AppliesTo(long appliedIndex) => appliedIndex >= BaseIndex && appliedIndex <= Metadata.AppliedIndex;
-
     public IEnumerator<RecordChange> GetEnumerator()
     {
         foreach (var entry in changes.All())

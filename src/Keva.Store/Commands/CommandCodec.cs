@@ -43,9 +43,6 @@ public static class CommandCodec
     private const int LengthSize = 4;
     private const int TimeSize = sizeof(long);
 
-    /// <summary>The largest number of bytes that a set or delete command takes in addition to its key and value.</summary>
-    public const int MaxOverhead = EnvelopeSize + LengthSize;
-
     public static byte[] Encode(ProposalOrigin origin, SetCommand command)
     {
         RequireKey(command.Key);

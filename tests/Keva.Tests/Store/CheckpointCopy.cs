@@ -14,7 +14,7 @@ internal sealed class CheckpointCopy
     /// <summary>False if the delta must not be applied to what is here.</summary>
     public bool TryApply(CheckpointDelta delta)
     {
-        if (!delta.AppliesTo(Metadata.AppliedIndex))
+        if (Metadata.AppliedIndex < delta.BaseIndex || Metadata.AppliedIndex > delta.Metadata.AppliedIndex)
         {
             return false;
         }

@@ -22,7 +22,7 @@ public sealed class CommandCodecTests
         Assert.Equal((Origin, CommandKind.Set), (envelope.Origin, envelope.Kind));
         Assert.Equal(Bytes(key), command.Key.ToArray());
         Assert.Equal(Bytes(value), command.Value.ToArray());
-        Assert.Equal(CommandCodec.MaxOverhead + command.Key.Length + command.Value.Length, payload.Length);
+        Assert.Equal(22 + command.Key.Length + command.Value.Length, payload.Length);
     }
 
     [Fact]

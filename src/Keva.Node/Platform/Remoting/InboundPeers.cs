@@ -91,10 +91,6 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
         answers = answersTo;
     }
 
-    /// <summary>From now on, the given actor gets the requests that other nodes forward.</summary>
-    [Obsolete("The node routes forwarded requests by itself.")]
-    public void RefuseWith(IActorRef actor) => requests = actor;
-
     public string? Accept(PeerHello remote, out PeerHello answer)
     {
         if (greeting is not { } own)

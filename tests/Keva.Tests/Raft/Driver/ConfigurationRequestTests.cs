@@ -85,7 +85,7 @@ public sealed class ConfigurationRequestTests
     public void An_invalid_change_fails_at_once_with_the_reason()
     {
         var leader = Clusters.LeaderOfThree();
-        leader.Do(driver => driver.RequestChange(7, ConfigurationChange.ToPromote(ServerUnderTest.Node(9))));
+        leader.Do(driver => driver.RequestChange(7, new ConfigurationChange([], [ServerUnderTest.Node(9)], [])));
 
         Assert.Equal([(7, ConfigurationRefusal.Invalid, "0000000000000009 is not a member")], leader.EndedChanges);
     }

@@ -18,6 +18,7 @@ internal sealed class ServerUnderTest : IJournalPort, IPeerPort, IClientPort, IM
     private readonly List<(EntryId Through, ClusterConfiguration Configuration)> trims = [];
     private readonly RaftOptions options;
     private readonly int electionDelay;
+    private readonly bool probesLeaders;
     private long lastRead;
 
     public ServerUnderTest(int number, ServerSetup? setup = null)
@@ -25,6 +26,7 @@ internal sealed class ServerUnderTest : IJournalPort, IPeerPort, IClientPort, IM
         setup ??= new ServerSetup();
         options = setup.Options;
         electionDelay = setup.ElectionDelay;
+        probesLeaders = setup.ProbesLeaders;
         Id = Node(number);
         Configuration = setup.Configuration;
         Machine = new StateMachineUnderTest(this);
@@ -208,7 +210,7 @@ internal sealed class ServerUnderTest : IJournalPort, IPeerPort, IClientPort, IM
     }
 
     void IPeerPort.Send(NodeId to, GroupId group, RaftMessage message) =>
-        Sent.Add((to, ProbesLeaders ? message : message with { TermIdentity = 0 }));
+        Sent.Add((to, probesLeaders ? message : message with { TermIdentity = 0 }));
 
     void IClientPort.ReadConfirmed(ConfirmedRead read) => Reads.Add(read);
 
@@ -242,16 +244,13 @@ internal sealed class ServerUnderTest : IJournalPort, IPeerPort, IClientPort, IM
     /// <summary>The follower that should lead only if no other can.</summary>
     public NodeId LastChoice { get; set; }
 
-    /// <summary>If false, the server sends no probes and no identities of terms, so that a script can be its peer.</summary>
-    public bool ProbesLeaders { get; init; }
-
     private RaftDriver Start()
     {
         var recovered = Recovery.Combine(Disk.Recover(), Machine.Checkpoint, Configuration);
         var core = new RaftCore(options, Id, recovered.HardState, recovered.Log, recovered.Configuration, new FixedRandom(electionDelay))
         {
             IsLastResort = id => id == LastChoice,
-            TrustsEveryLeader = !ProbesLeaders,
+            TrustsEveryLeader = !probesLeaders,
         };
         return new RaftDriver(GroupId.Zero, options, core, new RaftPorts(this, this, Machine, Machine, this, this), recovered.Reset);
     }
@@ -303,6 +302,9 @@ internal sealed record ServerSetup
 
     /// <summary>Ticks beyond <see cref="RaftOptions.ElectionTicks"/> that this server waits before it starts an election.</summary>
     public int ElectionDelay { get; init; }
+
+    /// <summary>If false, the server sends no probes and no identities of terms, so that a script can be its peer.</summary>
+    public bool ProbesLeaders { get; init; }
 
     public static ServerSetup InTerm(long term, string log = "", int votedFor = 0) => new()
     {

@@ -151,7 +151,7 @@ public sealed class HistoryCheckTests
     private static ServerUnderTest Server(int number, string log)
     {
         var options = ServerUnderTest.Options with { RetainedLogEntries = 0 };
-        return new(number, ServerSetup.InTerm(1, log) with { Options = options, ElectionDelay = number }) { ProbesLeaders = true };
+        return new(number, ServerSetup.InTerm(1, log) with { Options = options, ElectionDelay = number, ProbesLeaders = true });
     }
 
     private static ServerUnderTest Intact(int number)

@@ -11,7 +11,11 @@ public sealed class SpaceReconfigurationTests
     private readonly HashSet<NodeId> serving = [];
     private readonly HashSet<NodeId> removed = [];
     private ClusterConfiguration configuration = Voters(1, 2, 3);
-    private Space space = new("a/"u8.ToArray(), 1, new SpaceStart(1, 1, 1), Encode(Voters(1, 2, 3)), Encode(Voters(1, 2, 3)));
+    private Space space = new("a/"u8.ToArray(), 1, new SpaceStart(1, 1, 1), Encode(Voters(1, 2, 3)), Encode(Voters(1, 2, 3)))
+    {
+        EarlierTargets = [],
+    };
+
     private NodeId leader = Id(1);
     private NodeId preferred = Id(1);
 

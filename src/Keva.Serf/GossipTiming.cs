@@ -2,35 +2,11 @@ namespace Keva.Serf;
 
 /// <summary>
 /// How often nodes send gossip, and how long they wait for each other. One set of these values is called a profile, and all nodes of a
-/// cluster should use the same profile. The numbers are those of Serf's profiles with the same names (memberlist 0.2.2, config.go).
+/// cluster should use the same profile. The defaults are those of Serf's profile lan (memberlist 0.2.2, config.go).
 /// </summary>
 public sealed record GossipTiming
 {
     public static GossipTiming Lan { get; } = new();
-
-    public static GossipTiming Wan { get; } = new()
-    {
-        StreamTimeout = TimeSpan.FromSeconds(30),
-        SuspicionMultiplier = 6,
-        PushPullInterval = TimeSpan.FromSeconds(60),
-        ProbeInterval = TimeSpan.FromSeconds(5),
-        ProbeTimeout = TimeSpan.FromSeconds(3),
-        GossipInterval = TimeSpan.FromMilliseconds(500),
-        GossipNodes = 4,
-        GossipToTheDeadTime = TimeSpan.FromSeconds(60),
-    };
-
-    public static GossipTiming Local { get; } = new()
-    {
-        StreamTimeout = TimeSpan.FromSeconds(1),
-        IndirectChecks = 1,
-        RetransmitMultiplier = 2,
-        SuspicionMultiplier = 3,
-        PushPullInterval = TimeSpan.FromSeconds(15),
-        ProbeTimeout = TimeSpan.FromMilliseconds(200),
-        GossipInterval = TimeSpan.FromMilliseconds(100),
-        GossipToTheDeadTime = TimeSpan.FromSeconds(15),
-    };
 
     /// <summary>How long an exchange over a TCP stream may take.</summary>
     public TimeSpan StreamTimeout { get; init; } = TimeSpan.FromSeconds(10);

@@ -192,15 +192,14 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     }
 
     [Theory]
-    [InlineData("utf-8", true)]
-    [InlineData("utf-16", true)]
-    [InlineData("utf-16", false)]
-    [InlineData("utf-16BE", true)]
-    [InlineData("utf-32", true)]
-    public async Task Import_reads_common_text_encodings(string name, bool hasMark)
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    [InlineData("utf-32")]
+    public async Task Import_reads_common_text_encodings(string name)
     {
         var encoding = Encoding.GetEncoding(name);
-        byte[] file = [.. hasMark ? encoding.Preamble : [], .. encoding.GetBytes(ConsulExport.ReplaceLineEndings("\r\n"))];
+        byte[] file = [.. encoding.Preamble, .. encoding.GetBytes(ConsulExport.ReplaceLineEndings("\r\n"))];
         var read = await KevaProcess.RunAsync(["import", "--dry-run", "--address", $"http://127.0.0.1:{FreePorts.Next()}"], file);
         Assert.Equal((0, "3 keys can be imported; nothing was changed"), (read.ExitCode, read.Output.Trim()));
         Assert.Contains("only the file was checked", read.Errors, StringComparison.Ordinal);

@@ -87,6 +87,16 @@ public sealed class ImportReaderTests
         Assert.InRange(refused, Tries / 10, Tries);
     }
 
+    [Theory]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    public async Task UTF16_without_a_byte_order_mark_is_refused_with_the_cause(string encoding)
+    {
+        var file = Encoding.GetEncoding(encoding).GetBytes("""{"key":"a","val":"1"}""");
+        var refusal = await Assert.ThrowsAsync<ImportException>(() => ReadAsync(file, chunkBytes: 100));
+        Assert.Contains("UTF-16 without a byte order mark", refusal.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Reading_a_file_byte_by_byte_gives_the_same_records()
     {

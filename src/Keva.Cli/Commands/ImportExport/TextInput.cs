@@ -4,7 +4,7 @@ using Keva.Cli.Commands.Backups;
 namespace Keva.Cli.Commands.ImportExport;
 
 /// <summary>
-/// Converts a text file to UTF-8 without a byte order mark. The file may begin with a byte order mark, and may be in UTF-16. For example,
+/// Converts a text file to UTF-8 without a byte order mark. The file may be in UTF-16 if it begins with such a mark. For example,
 /// the redirection <c>&gt;</c> of Windows PowerShell writes UTF-16 with a byte order mark.
 /// </summary>
 internal static class TextInput
@@ -31,8 +31,7 @@ internal static class TextInput
         [0xfe, 0xff, ..] => (2, new UnicodeEncoding(bigEndian: true, byteOrderMark: false, throwOnInvalidBytes: true)),
 
         // JSON begins with an ASCII character. In UTF-16, one of that character's two bytes is zero.
-        [> 0, 0, ..] => (0, new UnicodeEncoding(bigEndian: false, byteOrderMark: false, throwOnInvalidBytes: true)),
-        [0, > 0, ..] => (0, new UnicodeEncoding(bigEndian: true, byteOrderMark: false, throwOnInvalidBytes: true)),
+        [0, _, ..] or [_, 0, ..] => throw new ImportException($"{name} looks like UTF-16 without a byte order mark; save it as UTF-8"),
         [0x1f, 0x8b, ..] => throw new ImportException($"{name} is compressed. Unpack it on the way: gzip -dc FILE | keva import"),
         [0x28, 0xb5, 0x2f, 0xfd] => throw new ImportException($"{name} is compressed. Unpack it on the way: zstd -dc FILE | keva import"),
         [0x89, (byte)'K', (byte)'e', (byte)'v'] =>

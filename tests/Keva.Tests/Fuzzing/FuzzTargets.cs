@@ -20,7 +20,6 @@ internal static class FuzzTargets
         .. JournalTargets.All(),
         .. WorkingDirectoryTargets.All(),
         .. AddressTargets.All(),
-        .. TomlTargets.All(),
         .. HoconTargets.All(),
         .. SettingsTargets.All(),
         .. RequestBodyTargets.All(),

@@ -29,7 +29,7 @@ internal sealed record DesiredState
     public static DesiredState Parse(string file, ReadOnlySpan<byte> content)
     {
         var state = None;
-        foreach (var member in TomlParser.Parse(file, content).Members)
+        foreach (var member in TomlDocument.Parse(file, content).Members)
         {
             state = member.Key switch
             {

@@ -35,6 +35,8 @@ internal sealed class TextCursor
 
     public SourcePosition Position => new(file, line, column);
 
+    public string Text => text;
+
     public int Offset => offset;
 
     public bool AtEnd => offset == text.Length;

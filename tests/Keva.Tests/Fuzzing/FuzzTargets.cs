@@ -20,6 +20,7 @@ internal static class FuzzTargets
         .. JournalTargets.All(),
         .. WorkingDirectoryTargets.All(),
         .. AddressTargets.All(),
+        .. TomlTargets.All(),
         .. HoconTargets.All(),
         .. SettingsTargets.All(),
         .. RequestBodyTargets.All(),

@@ -34,7 +34,7 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
     {
         try
         {
-            return new KevaTomlReader(problems).Read(path, TomlParser.Parse(path, ConfigurationFile.Read(path)));
+            return new KevaTomlReader(problems).Read(path, TomlDocument.Parse(path, ConfigurationFile.Read(path)));
         }
         catch (IOException failure)
         {

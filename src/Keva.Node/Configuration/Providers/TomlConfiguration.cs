@@ -29,7 +29,7 @@ public sealed class TomlConfigurationProvider(TomlConfigurationSource source) : 
         stream.CopyTo(content);
         var name = Source.Path ?? "TOML";
         var keys = new ConfigurationKeys();
-        Add(keys, TomlParser.Parse(name, content.GetBuffer().AsSpan(0, (int)content.Length)), isRoot: true);
+        Add(keys, TomlDocument.Parse(name, content.GetBuffer().AsSpan(0, (int)content.Length)), isRoot: true);
         Data = keys.Values;
     }
 

@@ -1,80 +1,50 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 
 namespace Keva.Node.Configuration.Toml;
 
-/// <summary>A day in the proleptic Gregorian calendar. Unlike the types of .NET, this type supports the year 0, as RFC 3339 does.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TomlDate(int Year, int Month, int Day)
+/// <summary>
+/// A date, a time, or both, as text in the format of RFC 3339. Tomlyn's own type cannot hold nanoseconds, leap seconds or the year 0.
+/// </summary>
+internal sealed partial class TomlDateTime(string text, string kindName, SourcePosition position) : TomlValue(position)
 {
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Year:D4}-{Month:D2}-{Day:D2}");
-}
+    public override string KindName => kindName;
 
-/// <summary>A time of day. The second may be 60, for leap seconds. Fractions of a nanosecond are dropped.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TomlTime(int Hour, int Minute, int Second, int Nanosecond)
-{
-    public override string ToString()
+    [GeneratedRegex(
+        """
+        ^(?<date>(?<year>[0-9]{4})-(?<month>0[1-9]|1[0-2])-(?<day>0[1-9]|[1-3][0-9]))?
+        ((?(date)[Tt\ ])(?<minute>([01][0-9]|2[0-3]):[0-5][0-9])(:(?<second>[0-5][0-9]|60)(\.(?<fraction>[0-9]{1,9})[0-9]*)?)?
+        (?(date)(?<offset>[Zz]|[+-]([01][0-9]|2[0-3]):[0-5][0-9])?))?$
+        """,
+        RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace,
+        Timeout.Infinite)]
+    private static partial Regex Shape { get; }
+
+    /// <exception cref="ConfigurationSyntaxException">The token is neither a date nor a time.</exception>
+    public static TomlDateTime From(string token, SourcePosition position)
     {
-        var seconds = string.Create(CultureInfo.InvariantCulture, $"{Hour:D2}:{Minute:D2}:{Second:D2}");
-        return Nanosecond == 0
-            ? seconds
-            : seconds + "." + Nanosecond.ToString("D9", CultureInfo.InvariantCulture).TrimEnd('0');
-    }
-}
+        var match = Shape.Match(token);
+        string Part(string name) => match.Groups[name].Value;
+        int Number(string name) => int.Parse(Part(name), CultureInfo.InvariantCulture);
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TomlOffsetDateTime(TomlDate date, TomlTime time, int offsetMinutes, SourcePosition position)
-    : TomlValue(position)
-{
-    public TomlDate Date { get; } = date;
-
-    public TomlTime Time { get; } = time;
-
-    /// <summary>Minutes east of UTC.</summary>
-    public int OffsetMinutes { get; } = offsetMinutes;
-
-    public override string KindName => "an offset date-time";
-
-    public override string ToString()
-    {
-        if (OffsetMinutes == 0)
+        // The calendar repeats every 400 years.
+        var date = Part("date");
+        if (!match.Success || (date != "" && Number("day") > DateTime.DaysInMonth(2000 + Number("year") % 400, Number("month"))))
         {
-            return $"{Date}T{Time}Z";
+            throw new ConfigurationSyntaxException(
+                position, "this is not a valid date or time, such as 1979-05-27T07:32:00Z; text must stand in quotes");
         }
 
-        var (hours, minutes) = Math.DivRem(Math.Abs(OffsetMinutes), 60);
-        return string.Create(CultureInfo.InvariantCulture, $"{Date}T{Time}{(OffsetMinutes < 0 ? '-' : '+')}{hours:D2}:{minutes:D2}");
+        var time = $"{Part("minute")}:{Part("second").PadLeft(2, '0')}.{Part("fraction").TrimEnd('0')}".TrimEnd('.');
+        return Part("offset") switch
+        {
+            _ when Part("minute") == "" => new(date, "a local date", position),
+            _ when date == "" => new(time, "a local time", position),
+            "" => new($"{date}T{time}", "a local date-time", position),
+            "z" or "+00:00" or "-00:00" => new($"{date}T{time}Z", "an offset date-time", position),
+            var offset => new($"{date}T{time}{offset}", "an offset date-time", position),
+        };
     }
-}
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TomlLocalDateTime(TomlDate date, TomlTime time, SourcePosition position) : TomlValue(position)
-{
-    public TomlDate Date { get; } = date;
-
-    public TomlTime Time { get; } = time;
-
-    public override string KindName => "a local date-time";
-
-    public override string ToString() => $"{Date}T{Time}";
-}
-
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TomlLocalDate(TomlDate date, SourcePosition position) : TomlValue(position)
-{
-    public TomlDate Date { get; } = date;
-
-    public override string KindName => "a local date";
-
-    public override string ToString() => Date.ToString();
-}
-
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TomlLocalTime(TomlTime time, SourcePosition position) : TomlValue(position)
-{
-    public TomlTime Time { get; } = time;
-
-    public override string KindName => "a local time";
-
-    public override string ToString() => Time.ToString();
+    public override string ToString() => text;
 }

@@ -36,9 +36,7 @@ internal static class TomlDefinitions
         var element = new TomlTable(position, TomlTableDefinition.Header);
         if (!parent.TryGet(last.Name, out var existing))
         {
-            var array = new TomlArray(position, isOfTables: true);
-            array.Add(element);
-            parent.Add(last.Name, last.Position, array);
+            parent.Add(last.Name, last.Position, new TomlArray(position, isOfTables: true, [element]));
             return element;
         }
 

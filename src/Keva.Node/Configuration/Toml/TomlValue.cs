@@ -4,19 +4,15 @@ using System.Globalization;
 namespace Keva.Node.Configuration.Toml;
 
 /// <summary>A value in a TOML document, with its position.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class TomlValue
+internal abstract class TomlValue(SourcePosition position)
 {
-    private protected TomlValue(SourcePosition position) => Position = position;
-
-    public SourcePosition Position { get; }
+    public SourcePosition Position { get; } = position;
 
     /// <summary>The kind of the value as error messages name it, such as "an integer".</summary>
     public abstract string KindName { get; }
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TomlString(string value, SourcePosition position) : TomlValue(position)
+internal sealed class TomlString(string value, SourcePosition position) : TomlValue(position)
 {
     public string Value { get; } = value;
 
@@ -25,8 +21,7 @@ public sealed class TomlString(string value, SourcePosition position) : TomlValu
     public override string ToString() => Value;
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TomlInteger(long value, SourcePosition position) : TomlValue(position)
+internal sealed class TomlInteger(long value, SourcePosition position) : TomlValue(position)
 {
     public long Value { get; } = value;
 
@@ -35,8 +30,7 @@ public sealed class TomlInteger(long value, SourcePosition position) : TomlValue
     public override string ToString() => Value.ToString(CultureInfo.InvariantCulture);
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TomlFloat(double value, SourcePosition position) : TomlValue(position)
+internal sealed class TomlFloat(double value, SourcePosition position) : TomlValue(position)
 {
     public double Value { get; } = value;
 
@@ -60,8 +54,7 @@ public sealed class TomlFloat(double value, SourcePosition position) : TomlValue
     }
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TomlBoolean(bool value, SourcePosition position) : TomlValue(position)
+internal sealed class TomlBoolean(bool value, SourcePosition position) : TomlValue(position)
 {
     public bool Value { get; } = value;
 
@@ -70,47 +63,39 @@ public sealed class TomlBoolean(bool value, SourcePosition position) : TomlValue
     public override string ToString() => Value ? "true" : "false";
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TomlArray : TomlValue
+internal sealed class TomlArray(SourcePosition position, bool isOfTables, List<TomlValue> items) : TomlValue(position)
 {
-    private readonly List<TomlValue> items = [];
-
-    internal TomlArray(SourcePosition position, bool isOfTables)
-        : base(position) => IsOfTables = isOfTables;
-
     public IReadOnlyList<TomlValue> Items => items;
 
     public override string KindName => IsOfTables ? "an array of tables" : "an array";
 
     /// <summary>Whether <c>[[name]]</c> headers have created the array. Only such an array can be extended.</summary>
-    internal bool IsOfTables { get; }
+    public bool IsOfTables { get; } = isOfTables;
 
-    internal void Add(TomlValue item) => items.Add(item);
+    public void Add(TomlValue item) => items.Add(item);
 }
 
+/// <summary>One part of a dotted key, without its quotes.</summary>
+internal readonly record struct TomlKeySegment(string Name, SourcePosition Position);
+
 /// <summary>A key with its value.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TomlMember(string Key, SourcePosition KeyPosition, TomlValue Value);
+internal sealed record TomlMember(string Key, SourcePosition KeyPosition, TomlValue Value);
 
 /// <summary>A table. Its members are in the order of the file.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TomlTable : TomlValue
+internal sealed class TomlTable(SourcePosition position, TomlTableDefinition definition) : TomlValue(position)
 {
     private readonly OrderedDictionary<string, TomlMember> members = new(StringComparer.Ordinal);
-
-    internal TomlTable(SourcePosition position, TomlTableDefinition definition)
-        : base(position) => Definition = definition;
 
     public IReadOnlyList<TomlMember> Members => members.Values;
 
     public override string KindName => "a table";
 
     /// <summary>How the table was defined. This decides what may be added to it.</summary>
-    internal TomlTableDefinition Definition { get; set; }
+    public TomlTableDefinition Definition { get; set; } = definition;
 
     public bool TryGet(string key, [NotNullWhen(true)] out TomlMember? member) => members.TryGetValue(key, out member);
 
-    internal void Add(string key, SourcePosition keyPosition, TomlValue value) =>
+    public void Add(string key, SourcePosition keyPosition, TomlValue value) =>
         members.Add(key, new TomlMember(key, keyPosition, value));
 }
 

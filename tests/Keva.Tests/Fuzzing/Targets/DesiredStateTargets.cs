@@ -17,6 +17,9 @@ internal static class DesiredStateTargets
         new FuzzTarget("desired state", ReadFile, () => [[.. "members = 3\nrecover = '0123456789abcdef'\nsource = 'keva-1'\n"u8]])
         {
             Covers = ["DesiredState.Parse"],
+
+            // Tomlyn builds a syntax tree, with objects for each token and each error.
+            Limits = new FuzzLimits { BytesPerByte = 1024 },
         },
         new FuzzTarget("loss report", ReadReport, () => [LossJudgeTests.LargestReport.Encode()]) { Covers = ["LossReport.Decode"] },
         new FuzzTarget("inventory", ReadInventory, () => [Unpack(LossJudgeTests.Inventory.Encode()), WithManyVoters()])

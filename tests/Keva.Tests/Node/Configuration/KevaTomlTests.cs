@@ -141,7 +141,7 @@ public sealed class KevaTomlTests : IDisposable
             line = 1;
             messages = appended[0] == 'h'
                 ? ["'http' must be a table, [http], not an integer"]
-                : ["this string is not closed: ' is missing at the end of it"];
+                : ["a string is not closed: a quote is missing"];
         }
 
         var options = Options(document);

@@ -3,7 +3,7 @@ namespace Keva.Tests.Node.Configuration;
 /// <summary>Makes broken files out of good ones, the same for the same seed.</summary>
 internal static class Mutations
 {
-    /// <summary>Bytes that mean something in TOML or HOCON are tried more often than others.</summary>
+    /// <summary>Bytes that mean something in HOCON are tried more often than others.</summary>
     private static readonly byte[] Meaningful = "\"'[]{}=:.,#\\\r\n\t $?+-_0129aeExTZ/\uFEFFé"u8.ToArray();
 
     public static IEnumerable<byte[]> Of(IReadOnlyList<byte[]> seeds, int seed, int count)

@@ -91,9 +91,8 @@ public sealed class SettingsFileFormatTests : IDisposable
 
     [Theory]
     [InlineData("max_queued_bytes = 1,000", "',' does not belong behind a value; a number is written without commas: 0.5 or 1000")]
-    [InlineData(
-        "request_timeout = 5s", "'5s' is not a number: 's' does not belong there; with a unit, or as text, it must stand in quotes")]
-    [InlineData("forward_writes = False", "'False' must be written in lower case")]
+    [InlineData("request_timeout = 5s", "this is not a valid number; with a unit, or as text, it must stand in quotes")]
+    [InlineData("forward_writes = False", "true and false must be written in lower case")]
     [InlineData("Request_Timeout = '5s'", "unknown setting 'http.Request_Timeout'; did you mean 'http.request_timeout'?")]
     public void The_error_for_a_TOML_syntax_mistake_suggests_the_correct_syntax(string line, string expected)
     {

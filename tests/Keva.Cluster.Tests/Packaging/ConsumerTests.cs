@@ -42,6 +42,34 @@ public sealed class ConsumerTests(PackedPackages packed, ITestOutputHelper outpu
         await Task.WhenAll(RunAsync(directory, expected, isSpread: false), RunAsync(directory, expected, isSpread: true));
     }
 
+    [FactOnLinux]
+    public async Task A_program_that_references_only_the_testing_package_runs_a_node()
+    {
+        using var directory = new TemporaryDirectory();
+        Directory.CreateDirectory(directory.Sub("consumer"));
+        directory.WriteFile("consumer/Program.cs", """
+            await using var node = await Keva.Testing.KevaTestNode.StartAsync();
+            await node.Client.SetAsync("greeting", "hello");
+            System.Console.Write((await node.Client.GetAsync("greeting")).Text);
+            """);
+        directory.WriteFile("consumer/consumer.csproj", """
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup>
+                <OutputType>Exe</OutputType>
+                <TargetFramework>net11.0</TargetFramework>
+              </PropertyGroup>
+              <ItemGroup>
+                <PackageReference Include="Keva.Testing" Version="*-*" />
+              </ItemGroup>
+            </Project>
+            """);
+        await PackageConsumer.BuildAsync(packed, directory, "consumer", "built");
+
+        var result = await BashCommand.RunAsync("built/consumer", directory.Path, new Dictionary<string, string>());
+
+        Assert.Equal((0, "hello", ""), (result.ExitCode, result.Output, result.Errors));
+    }
+
     private static string ReferenceTo(string package)
     {
         var version = XDocument.Load(Repository.PathOf("Directory.Packages.props")).Descendants("PackageVersion")

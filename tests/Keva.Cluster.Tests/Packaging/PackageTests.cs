@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Xml.Linq;
 using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.Packaging;
@@ -32,6 +33,21 @@ public sealed class PackageTests(PackedPackages packed)
             using var package = new PackageFile(
                 packed.Files.Single(file => Path.GetFileName(file).StartsWith(name, StringComparison.Ordinal)));
             Assert.Equal($"[{package.Version}]", package.RangeOf("Keva.Api"));
+        });
+    }
+
+    [FactOnLinux]
+    public void The_node_package_contains_its_libraries_and_takes_over_their_dependencies()
+    {
+        using var node = Open("Keva.Node");
+
+        Assert.All(["Keva.Journal", "Keva.Raft", "Keva.Serf", "Keva.Store"], library =>
+        {
+            var references = XDocument.Load(Repository.PathOf("src", library, library + ".csproj")).Descendants("PackageReference");
+            Assert.True(node.HasSymbolsIn($"lib/net11.0/{library}.dll"));
+            Assert.Contains($"lib/net11.0/{library}.xml", node.Files);
+            Assert.Null(node.RangeOf(library));
+            Assert.All(references, reference => Assert.NotNull(node.RangeOf(reference.Attribute("Include")!.Value)));
         });
     }
 

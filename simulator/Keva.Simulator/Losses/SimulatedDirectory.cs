@@ -1,8 +1,8 @@
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
-using Keva.Journal.Simulation;
 using Keva.Node.Recovery.Repairs.Offline;
 using Keva.Raft;
+using Keva.Simulator.Disks;
 using Keva.Simulator.World;
 
 namespace Keva.Simulator.Losses;

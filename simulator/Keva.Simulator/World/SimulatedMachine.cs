@@ -1,11 +1,11 @@
 using System.Net;
 using System.Text;
-using Keva.Journal.Simulation;
 using Keva.Node.Configuration;
 using Keva.Node.Contracts;
 using Keva.Node.Health;
 using Keva.Raft;
 using Keva.Raft.Membership;
+using Keva.Simulator.Disks;
 using Keva.Simulator.Plans;
 
 namespace Keva.Simulator.World;

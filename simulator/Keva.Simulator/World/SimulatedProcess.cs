@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.Hosting;
-using Keva.Journal.Simulation;
 using Keva.Node.Configuration;
 using Keva.Node.Consensus;
 using Keva.Node.Contracts;
@@ -29,6 +28,7 @@ using Keva.Raft.Membership;
 using Keva.Simulator.Actors;
 using Keva.Simulator.Ages;
 using Keva.Simulator.Applications.Wire;
+using Keva.Simulator.Disks;
 using Keva.Simulator.Network;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Rules;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Keva.Journal.Events;
-using Keva.Journal.Simulation;
 using Keva.Node.Consensus;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
@@ -9,6 +8,7 @@ using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
+using Keva.Simulator.Disks;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Rules;
 using Keva.Simulator.Situations;

@@ -1,8 +1,8 @@
 using Keva.Journal;
 using Keva.Journal.Events;
-using Keva.Journal.Simulation;
 using Keva.Raft;
 using Keva.Raft.Driver;
+using Keva.Simulator.Disks;
 
 namespace Keva.Simulator.World;
 

@@ -1,5 +1,5 @@
-using Keva.Journal.Simulation;
 using Keva.Raft.Driver;
+using Keva.Simulator.Disks;
 using Keva.Tests.Journal.Support;
 using static Keva.Tests.Journal.Support.Samples;
 

@@ -1,5 +1,5 @@
 using Keva.Journal.Checkpoints;
-using Keva.Journal.Simulation;
+using Keva.Simulator.Disks;
 
 namespace Keva.Tests.Journal.Support;
 

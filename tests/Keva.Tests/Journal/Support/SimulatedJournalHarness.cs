@@ -1,5 +1,5 @@
 using Keva.Journal;
-using Keva.Journal.Simulation;
+using Keva.Simulator.Disks;
 
 namespace Keva.Tests.Journal.Support;
 

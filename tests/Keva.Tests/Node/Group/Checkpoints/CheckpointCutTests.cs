@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Keva.Journal;
-using Keva.Journal.Simulation;
 using Keva.Node.Configuration;
 using Keva.Node.Dispatch;
 using Keva.Node.Group.Checkpoints;
@@ -9,6 +8,7 @@ using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Simulator.Actors;
+using Keva.Simulator.Disks;
 using Keva.Store;
 using Keva.Store.Commands;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,8 +1,9 @@
+using Keva.Journal;
 using Keva.Journal.Events;
 using Keva.Journal.Rows;
 using Keva.Raft;
 
-namespace Keva.Journal.Simulation;
+namespace Keva.Simulator.Disks;
 
 /// <summary>
 /// A journal for the simulator. It follows the same contract as <see cref="SqliteJournal"/> and has the same rows,

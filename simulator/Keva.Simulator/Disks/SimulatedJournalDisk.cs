@@ -1,7 +1,8 @@
+using Keva.Journal;
 using Keva.Journal.Rows;
 using Keva.Raft;
 
-namespace Keva.Journal.Simulation;
+namespace Keva.Simulator.Disks;
 
 /// <summary>
 /// The simulated disk behind a <see cref="SimulatedJournal"/>. It contains the rows that were written, and tests can make it fail and

@@ -1,7 +1,8 @@
+using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Raft;
 
-namespace Keva.Journal.Simulation;
+namespace Keva.Simulator.Disks;
 
 /// <summary>
 /// A checkpoint store for the simulator. It follows the same contract as <see cref="SqliteCheckpointStore"/>, but its

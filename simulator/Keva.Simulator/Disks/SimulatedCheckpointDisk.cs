@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Keva.Journal.Checkpoints;
 
-namespace Keva.Journal.Simulation;
+namespace Keva.Simulator.Disks;
 
 /// <summary>
 /// The simulated disk behind a <see cref="SimulatedCheckpointStore"/>. It contains the last checkpoint that was written, and tests can make

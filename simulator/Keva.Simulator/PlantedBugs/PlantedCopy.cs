@@ -23,6 +23,9 @@ internal sealed class PlantedCopy
 
     private static readonly string[] Folders = ["src", "hocon", "simulator/Keva.Simulator"];
 
+    // The simulated disks stand in for the product's journal and checkpoints.
+    private static readonly string[] PlantableFolders = ["src/", "simulator/Keva.Simulator/Disks/"];
+
     private readonly string repository;
     private readonly string root;
 
@@ -49,16 +52,14 @@ internal sealed class PlantedCopy
     public SortedDictionary<string, string> SourcesWith(IReadOnlyList<PlantedBug> bugs)
     {
         var files = Originals();
-        var product = files.Where(file =>
-            file.Key.StartsWith("src/", StringComparison.Ordinal) && file.Key.EndsWith(".cs", StringComparison.Ordinal));
-        foreach (var (file, text) in BugPlanter.Plant(bugs, product.ToDictionary(StringComparer.Ordinal)))
+        var plantable = files.Where(file => file.Key.EndsWith(".cs", StringComparison.Ordinal)
+            && PlantableFolders.Any(folder => file.Key.StartsWith(folder, StringComparison.Ordinal)));
+        foreach (var (file, text) in BugPlanter.Plant(bugs, plantable.ToDictionary(StringComparer.Ordinal)))
         {
             files[file] = text;
         }
 
-        foreach (var project in files.Keys
-            .Where(file => file.StartsWith("src/", StringComparison.Ordinal) && file.EndsWith(".csproj", StringComparison.Ordinal))
-            .ToArray())
+        foreach (var project in files.Keys.Where(file => file.EndsWith(".csproj", StringComparison.Ordinal)).ToArray())
         {
             files[Path.GetDirectoryName(project) + "/PlantedBug.cs"] = Switch;
         }

@@ -7,9 +7,9 @@ namespace Keva.Simulator.Disks;
 /// The simulated disk behind a <see cref="SimulatedCheckpointStore"/>. It contains the last checkpoint that was written, and tests can make
 /// it fail. The disk survives a simulated crash of the store.
 /// </summary>
-public sealed class SimulatedCheckpointDisk
+internal sealed class SimulatedCheckpointDisk
 {
-    internal static readonly ImmutableSortedDictionary<ReadOnlyMemory<byte>, CheckpointRecord> NoRecords =
+    public static readonly ImmutableSortedDictionary<ReadOnlyMemory<byte>, CheckpointRecord> NoRecords =
         ImmutableSortedDictionary.Create<ReadOnlyMemory<byte>, CheckpointRecord>(KeyOrder.Instance);
 
     /// <summary>Whether the disk is full. While it is, every write fails.</summary>
@@ -28,12 +28,12 @@ public sealed class SimulatedCheckpointDisk
     public bool IsDamaged { get; set; }
 
     /// <summary>Describes the state in the checkpoint; null if nothing was ever written.</summary>
-    public CheckpointMetadata? Metadata { get; internal set; }
+    public CheckpointMetadata? Metadata { get; set; }
 
     /// <summary>How many records the last checkpoint has.</summary>
     public int RecordCount => Records.Count;
 
-    internal ImmutableSortedDictionary<ReadOnlyMemory<byte>, CheckpointRecord> Records { get; set; } = NoRecords;
+    public ImmutableSortedDictionary<ReadOnlyMemory<byte>, CheckpointRecord> Records { get; set; } = NoRecords;
 
     /// <summary>Deletes everything, as if the disk had been replaced.</summary>
     public void Wipe()

@@ -8,7 +8,7 @@ namespace Keva.Simulator.Disks;
 /// A checkpoint store for the simulator. It follows the same contract as <see cref="SqliteCheckpointStore"/>, but its
 /// disk is a <see cref="SimulatedCheckpointDisk"/>, and its work is done in virtual time. Only one thread may use it.
 /// </summary>
-public sealed class SimulatedCheckpointStore : ICheckpointStore
+internal sealed class SimulatedCheckpointStore : ICheckpointStore
 {
     private static readonly StorageProblem Full = new(StorageProblemKind.DiskFull, "simulated checkpoint: the disk is full");
     private static readonly StorageProblem Failed = new(StorageProblemKind.InputOutput, "simulated checkpoint: the disk failed");

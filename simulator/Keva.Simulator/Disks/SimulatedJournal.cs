@@ -10,7 +10,7 @@ namespace Keva.Simulator.Disks;
 /// checks and group commit. But its disk is a <see cref="SimulatedJournalDisk"/>, and a transaction becomes durable in
 /// virtual time. Only one thread may use it.
 /// </summary>
-public sealed class SimulatedJournal : IJournal
+internal sealed class SimulatedJournal : IJournal
 {
     private const string File = "simulated journal";
     private static readonly TimeSpan StallRetryInterval = TimeSpan.FromMilliseconds(500);

@@ -8,7 +8,7 @@ namespace Keva.Simulator.Disks;
 /// The simulated disk behind a <see cref="SimulatedJournal"/>. It contains the rows that were written, and tests can make it fail and
 /// recover at any time. The disk survives a simulated crash of the journal.
 /// </summary>
-public sealed class SimulatedJournalDisk
+internal sealed class SimulatedJournalDisk
 {
     private readonly List<StoredRow> rows = [];
 
@@ -16,21 +16,21 @@ public sealed class SimulatedJournalDisk
     private readonly List<StoredRow> deleted = [];
     private int added;
 
-    internal IReadOnlyList<StoredRow> Rows => rows;
+    public IReadOnlyList<StoredRow> Rows => rows;
 
-    internal SortedDictionary<GroupId, long> Acknowledged { get; } = [];
+    public SortedDictionary<GroupId, long> Acknowledged { get; } = [];
 
     /// <summary>A row as the disk stores it.</summary>
-    internal readonly record struct StoredRow(JournalRow Row, uint Checksum);
+    public readonly record struct StoredRow(JournalRow Row, uint Checksum);
 
     /// <summary>Whether the disk is full. While it is, every write fails, unless it fits into the journal's reserve.</summary>
     public bool IsFull { get; set; }
 
     /// <summary>What the journal may still write while the disk is full; 0 if the journal has no reserve, or has used it up.</summary>
-    internal long ReserveBytes { get; set; }
+    public long ReserveBytes { get; set; }
 
     /// <summary>How fast the disk writes, in addition to the latency of each transaction; null if the bytes take no time.</summary>
-    internal long? BytesPerSecond { get; set; }
+    public long? BytesPerSecond { get; set; }
 
     /// <summary>Whether the next write or sync fails permanently.</summary>
     public bool IsFailing { get; set; }
@@ -92,23 +92,23 @@ public sealed class SimulatedJournalDisk
     }
 
     /// <summary>Begins a transaction. Its changes reach the disk together or not at all.</summary>
-    internal void BeginTransaction()
+    public void BeginTransaction()
     {
         added = 0;
         deleted.Clear();
     }
 
     /// <summary>Makes everything on the disk durable, including what an earlier journal wrote before it crashed.</summary>
-    internal void Sync() => BeginTransaction();
+    public void Sync() => BeginTransaction();
 
-    internal void Add(in JournalRow row)
+    public void Add(in JournalRow row)
     {
         rows.Add(new StoredRow(row, row.Checksum()));
         added++;
     }
 
     /// <returns>How many of these rows existed.</returns>
-    internal int Delete(RowDeletion deletion)
+    public int Delete(RowDeletion deletion)
     {
         bool IsDeleted(StoredRow stored) =>
             stored.Row.Group == deletion.Group && stored.Row.Number >= deletion.FirstRow && stored.Row.Number < deletion.EndRow;

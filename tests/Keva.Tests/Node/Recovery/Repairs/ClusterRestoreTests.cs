@@ -108,11 +108,9 @@ public sealed class ClusterRestoreTests : IDisposable
     }
 
     [Theory]
-    [InlineData(15, "a/1 b/1 rule rule a/1 b/1")]
-    [InlineData(15, "a/1 rule rule a/1", "b/")]
-    [InlineData(14, "a/1 b/1")]
-    public async Task A_restore_keeps_the_versions_of_its_keys_if_the_command_version_knows_them(
-        int commandVersion, string expected, params string[] without)
+    [InlineData("a/1 b/1 rule rule a/1 b/1")]
+    [InlineData("a/1 rule rule a/1", "b/")]
+    public async Task A_restore_keeps_the_versions_of_its_keys(string expected, params string[] without)
     {
         var replica = new StoreReplica();
         foreach (var prefix in new[] { "a/", "b/" })
@@ -121,17 +119,16 @@ public sealed class ClusterRestoreTests : IDisposable
             replica.Set(prefix + "1", "v");
         }
 
-        // Only a backup with versions has the second format, which release 1.1 refuses.
+        // Only a backup with versions has the second format.
         var backup = SampleBackup.Of(replica.Machine);
         Assert.Equal((1, 2), (SampleBackup.Of(SampleBackup.State())[BackupFormat.Magic.Length], backup[BackupFormat.Magic.Length]));
         using var reader = new BackupReader(new MemoryStream(backup), "the backup");
-        var restore = new ClusterRestore(reader, await reader.BeginAsync(default), Self, commandVersion) { Without = without };
+        var restore = new ClusterRestore(reader, await reader.BeginAsync(default), Self) { Without = without };
 
         await restore.RunAsync(DirectoryPath, progress: null, default);
 
         var keys = (await LoadAsync()).From(default).Select(record => VersionKeys.SubjectOf(record.Key.Span).ToArray());
         Assert.Equal(expected, string.Join(' ', keys.Select(key => SystemKeys.Contains(key) ? "rule" : Encoding.UTF8.GetString(key))));
-        Assert.Equal(commandVersion < 15, restore.DropsVersions);
     }
 
     private async Task RestoreAsync(byte[] backup, Action? stepDone = null, string? directory = null, string[]? without = null)

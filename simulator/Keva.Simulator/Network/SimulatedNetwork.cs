@@ -35,7 +35,7 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, NetworkPlan pla
     /// <summary>Returns how much longer than usual the next message takes from one machine to another.</summary>
     public Func<SimulatedMachine, SimulatedMachine, TimeSpan> Distance { get; set; } = static (_, _) => TimeSpan.Zero;
 
-    /// <summary>The lanes that may use a relay. All others stay direct, as between older releases, so that Raft meets each cut.</summary>
+    /// <summary>The lanes that may use a relay. All others stay direct, so that Raft meets each cut.</summary>
     public List<SimulatedRoute> Routes { get; } = [];
 
     public IReadOnlyList<SimulatedConnection> Connections => connections;

@@ -8,7 +8,6 @@ using Keva.Simulator.Actors;
 using Keva.Simulator.Backups;
 using Keva.Simulator.Losses;
 using Keva.Simulator.World;
-using Keva.Store.Commands;
 
 namespace Keva.Simulator.Operations;
 
@@ -77,7 +76,7 @@ internal sealed class PodVolumes(SimulatedCluster cluster, SimulatedMachine mach
     private void Attempt(RecoveryStep step, Action done)
     {
         var isOver = false;
-        var run = new RecoveryRun(this, Survey, machine.Name, CommandVersions.Latest, () => (ulong)Random.NextId(), clock);
+        var run = new RecoveryRun(this, Survey, machine.Name, () => (ulong)Random.NextId(), clock);
         new InlineContext(cluster.World).Run(() => run.TakeAsync(step), _ => End(done));
         if (InterruptionRate > 0 && Random.Chance(InterruptionRate))
         {

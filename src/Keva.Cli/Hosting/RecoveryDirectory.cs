@@ -117,7 +117,7 @@ internal sealed class RecoveryDirectory(NodeSettings settings) : IRecoveryDirect
     private async Task TakeAsync(RecoveryStep step)
     {
         var backups = ReconcilerHost.OpenBackups(settings, long.MaxValue);
-        var run = new RecoveryRun(this, backups, settings.Identity, settings.Clustering.CommandVersion, RandomId.Next, TimeProvider.System);
+        var run = new RecoveryRun(this, backups, settings.Identity, RandomId.Next, TimeProvider.System);
         try
         {
             var restored = await run.TakeAsync(step);

@@ -9,7 +9,7 @@ internal static class BackupFormat
 {
     public const uint First = 1;
 
-    /// <summary>Adds the records of versions. Only a backup that has them gets this format, so release 1.1 reads all others.</summary>
+    /// <summary>Adds the records of versions. Only a backup that has them gets this format.</summary>
     public const uint Latest = 2;
 
     /// <summary>The size of a frame's header, which holds the kind of the frame and the number of bytes that follow.</summary>

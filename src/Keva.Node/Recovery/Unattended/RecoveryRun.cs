@@ -28,9 +28,7 @@ internal interface IRecoveryDirectory
 
 /// <summary>Takes a <see cref="RecoveryStep"/>. No step deletes data.</summary>
 /// <param name="name">The node's name.</param>
-/// <param name="commandVersion">The command version of a restored cluster.</param>
-internal sealed class RecoveryRun(
-    IRecoveryDirectory directory, BackupSurvey backups, string name, int commandVersion, Func<ulong> newId, TimeProvider clock)
+internal sealed class RecoveryRun(IRecoveryDirectory directory, BackupSurvey backups, string name, Func<ulong> newId, TimeProvider clock)
 {
     /// <summary>Returns the state of the backups, if the step has restored it.</summary>
     /// <exception cref="IOException">The step has failed, and can be repeated.</exception>
@@ -126,7 +124,7 @@ internal sealed class RecoveryRun(
         using var reader = new BackupReader(file, "the newest state");
         var description = await reader.BeginAsync(CancellationToken.None);
         var self = new RestoredNode(name, new NodeId(newId()), SuccessorId.Create(lost, isRepaired: false, newId()), clock.GetUtcNow());
-        await directory.ReplaceAsync(new ClusterRestore(reader, description, self, commandVersion));
+        await directory.ReplaceAsync(new ClusterRestore(reader, description, self));
         return state;
     }
 }

@@ -30,8 +30,6 @@ public sealed record RestoredNode(string Name, NodeId Node, ClusterId Cluster, D
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClusterRestore
 {
-    internal const int MinCommandVersion = CommandVersions.MinOfNewCluster;
-
     // The restored state counts as the state after log entry 1. No node of the new cluster ever has an entry with this index in its log.
     private static readonly EntryId First = new(new LogIndex(1), new Term(1));
 
@@ -49,23 +47,11 @@ public sealed class ClusterRestore
     /// <param name="description">The description of the backup.</param>
     /// <param name="self">The identity of the new node.</param>
     public ClusterRestore(BackupReader backup, BackupDescription description, RestoredNode self)
-        : this(backup, description, self, CommandVersions.Latest)
     {
-    }
-
-    /// <exception cref="BackupException">The backup needs a higher command version.</exception>
-    internal ClusterRestore(BackupReader backup, BackupDescription description, RestoredNode self, int commandVersion)
-    {
-        if (description is { Spaces: [_, ..], Ordered: true } && commandVersion < CommandVersions.OneOrder)
-        {
-            throw new BackupException(
-                $"the backup's spaces share one order of revisions, which needs command version {CommandVersions.OneOrder} or higher");
-        }
-
         this.backup = backup;
         this.description = description;
         this.self = self;
-        configuration = ClusterConfiguration.OfVoters([MemberUntilStart(self.Node, self.Name)], commandVersion);
+        configuration = ClusterConfiguration.OfVoters([MemberUntilStart(self.Node, self.Name)], CommandVersions.Latest);
         Revision = RestoredRevision.After(description.Revision, self.Time, description.TakenAt);
     }
 
@@ -83,9 +69,6 @@ public sealed class ClusterRestore
 
     /// <summary>The spaces that wait for their keys, because they were skipped or are not in the backup.</summary>
     internal IReadOnlyList<string> WaitingSpaces { get; private set; } = [];
-
-    /// <summary>Whether the backup has versions of keys, and the command version is too low for them.</summary>
-    internal bool DropsVersions => description.Versioned is not null && configuration.CommandVersion < CommandVersions.Authors;
 
     /// <summary>Called after each step, so that tests can simulate a crash there.</summary>
     internal Action? StepDone { get; init; }
@@ -147,7 +130,7 @@ public sealed class ClusterRestore
         var copies = new List<KeyValueRecord>();
         foreach (var record in records)
         {
-            if (!without.Contains(VersionKeys.SubjectOf(record.Key)) && !(DropsVersions && SystemKeys.IsOfVersions(record.Key)))
+            if (!without.Contains(VersionKeys.SubjectOf(record.Key)))
             {
                 copies.Add(record.ToState());
                 Keys += record.IsOfUser ? 1 : 0;

@@ -1,5 +1,4 @@
 using Keva.Node.Consensus;
-using Keva.Node.Contracts;
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Group.Capacity;
 using Keva.Node.Group.Expiry;

@@ -8,7 +8,6 @@ using Keva.Node.Group.Requests;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Store;
-using Keva.Store.Commands;
 using Keva.Store.Layouts;
 
 namespace Keva.Node.Placement.Moves;

@@ -6,7 +6,6 @@ using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Commands;
-using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Replicas;
 

@@ -3,7 +3,6 @@ using System.Text.RegularExpressions;
 using Keva.Node.Health;
 using Keva.Node.Placement.Replicas;
 using Keva.Raft.Messages;
-using Keva.Store.Commands;
 using static Keva.Tests.Node.Health.ClusterHealthModel;
 
 namespace Keva.Tests.Node.Health;

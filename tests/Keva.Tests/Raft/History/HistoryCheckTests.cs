@@ -1,5 +1,4 @@
 using Keva.Raft;
-using Keva.Raft.Log;
 using Keva.Raft.Messages;
 using Keva.Tests.Raft.Harness;
 

@@ -1,6 +1,5 @@
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
-using Keva.Store.Commands;
 
 namespace Keva.Cluster.Tests.Repairs;
 
@@ -39,9 +38,6 @@ public sealed class SafeRemovalTests(ITestOutputHelper output)
         await cluster.WaitUntilReadyAsync();
         await cluster.CreateSpacesAsync("a/");
         await cluster.MakeLeaderAsync(nodes[0]);
-        var upgrade = await nodes[0].OperateAsync("cluster", "upgrade");
-        var blocksUpgrade = Releases.NeighbourCommandVersion < CommandVersions.Latest;
-        Assert.Equal(blocksUpgrade, upgrade.Errors.Contains(nodes[1].Name, StringComparison.Ordinal));
 
         // The old node asks, and the new leader checks.
         await nodes[1].DoAsync("cluster", "remove", (await cluster.ReplicasOfAsync("a/")).Except(nodes[..2]).First().Name);

@@ -23,11 +23,9 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
     [Trait(Builds.Name, Builds.Both)]
     public Task Requests_commands_and_metrics_stay_compatible_with_the_releases() => AssertNodeIsAsItWasAsync(space: null);
 
-    /// <summary>No released list has an exception for spaces. <see cref="SpaceDifferenceTests"/> lists the requests that differ.</summary>
     [Fact]
     public Task Requests_commands_and_metrics_stay_compatible_for_keys_in_a_space() => AssertNodeIsAsItWasAsync("app/");
 
-    /// <summary><see cref="SpreadDifferenceTests"/> lists the requests that differ.</summary>
     [Fact]
     public Task Requests_commands_and_metrics_stay_compatible_for_spread_keys() =>
         AssertNodeIsAsItWasAsync(space: null, isSpread: true);

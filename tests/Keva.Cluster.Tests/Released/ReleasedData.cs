@@ -1,22 +1,19 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.Released;
 
 /// <summary>A Raft group in the data of a release.</summary>
 /// <param name="Prefix">The prefix of a space; empty for group 0.</param>
-/// <param name="RevisionBefore">The group's revision before the first of the keys was written.</param>
 /// <param name="Keys">Every key that was ever written, as it was in the end.</param>
-internal sealed record ReleasedGroup(string Prefix, long RevisionBefore, IReadOnlyList<ExpectedKey> Keys)
-{
-    public long LastRevision => Keys.Max(key => key.Revision);
-}
+internal sealed record ReleasedGroup(string Prefix, IReadOnlyList<ExpectedKey> Keys);
 
 /// <summary>
 /// The working directories that a release leaves when its three nodes are killed after a number of writes, and a backup of that cluster.
-/// The last writes are in the journals only. The expected content follows from the writes, which are the same for every release.
+/// The last writes are in the journals only. The writes are the same for every release.
 /// </summary>
 /// <remarks>The archives of 1a7bae7 and 1fd2c0e have no spaces and no backup.</remarks>
 internal static class ReleasedData
@@ -29,8 +26,12 @@ internal static class ReleasedData
     /// <summary>A space that was created, filled and deleted again.</summary>
     public const string DeletedSpace = "deleted/";
 
-    // Has a line for each Raft group: the group's revision before the writes, a space character, and the group's prefix.
+    // Up to 1.3.0, each Raft group counted its own revisions, so they follow from the writes. This file has a line for each group: the
+    // group's revision before the writes, a space character, and the group's prefix.
     private const string GroupsName = "groups.txt";
+
+    // Later releases take their revisions from the clock, and record them in this file.
+    private const string KeysName = "keys.json";
 
     private const int KeysInGroup0 = 3000;
     private const int KeysInSpace = 300;
@@ -43,6 +44,12 @@ internal static class ReleasedData
     public static async Task<IReadOnlyList<ReleasedGroup>> UnpackAsync(string archive, string directory)
     {
         await DataArchive.UnpackAsync(archive, directory);
+        var recorded = Path.Combine(directory, KeysName);
+        if (File.Exists(recorded))
+        {
+            return JsonSerializer.Deserialize<ReleasedGroup[]>(await File.ReadAllTextAsync(recorded))!;
+        }
+
         var groups = Path.Combine(directory, GroupsName);
         return [.. (File.Exists(groups) ? await File.ReadAllLinesAsync(groups) : ["0 "])
             .Select(line => line.Split(' '))
@@ -53,17 +60,18 @@ internal static class ReleasedData
     public static async Task CreateArchiveAsync(ITestOutputHelper output, string archive)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
-            output, settings: [.. ElectionTimeouts.Quick, NotUpgraded.Setting, "journal.checkpoint-interval=200ms"]);
+            output, settings: [.. ElectionTimeouts.Quick, "journal.checkpoint-interval=200ms"]);
         var node = cluster.Nodes[0];
         await cluster.CreateSpacesAsync([DeletedSpace, .. Spaces.Select(Uri.EscapeDataString)]);
         Assert.True((await node.Client.SetAsync(DeletedSpace + "key", "value")).IsSuccess);
         Assert.Equal(0, (await node.OperateAsync("space", "delete", DeletedSpace, "--yes")).ExitCode);
 
         // Group 0 comes last and takes longest. So when its checkpoint is complete, the spaces have written theirs, too.
-        var groups = new List<ReleasedGroup>();
-        foreach (var prefix in Spaces.Append(""))
+        string[] prefixes = [.. Spaces, ""];
+        var written = prefixes.ToDictionary(prefix => prefix, _ => new List<ExpectedKey>(), StringComparer.Ordinal);
+        foreach (var prefix in prefixes)
         {
-            groups.Add(GroupOf(prefix, await WriteAsync(node, prefix, Body(prefix)) - Body(prefix).Count()));
+            written[prefix].AddRange(await WriteAsync(node, prefix, Body(prefix)));
         }
 
         await Eventually.BecomesTrueAsync(
@@ -73,41 +81,36 @@ internal static class ReleasedData
         await Task.WhenAll(cluster.Nodes.Select(each => each.StopAsync()));
         Array.ForEach(cluster.Nodes, each => each.Start("journal.checkpoint-interval=1h"));
         await cluster.WaitUntilReadyAsync();
-        foreach (var group in groups)
+        foreach (var prefix in prefixes)
         {
-            Assert.Equal(group.LastRevision, await WriteAsync(node, group.Prefix, Tail()));
+            written[prefix].AddRange(await WriteAsync(node, prefix, Tail()));
         }
 
         // A backup makes the node write a checkpoint. The other two nodes keep the last writes in their journals only.
-        string[] files = [Path.Combine(cluster.DirectoryPath, BackupName), Path.Combine(cluster.DirectoryPath, GroupsName)];
+        string[] files = [Path.Combine(cluster.DirectoryPath, BackupName), Path.Combine(cluster.DirectoryPath, KeysName)];
         Assert.Equal(0, (await node.OperateAsync("backup", files[0])).ExitCode);
-        await File.WriteAllLinesAsync(
-            files[1], groups.Select(group => string.Create(CultureInfo.InvariantCulture, $"{group.RevisionBefore} {group.Prefix}")));
+        await File.WriteAllTextAsync(files[1], JsonSerializer.Serialize(prefixes.Select(prefix => GroupOf(prefix, written[prefix]))));
         await Task.WhenAll(cluster.Nodes.Select(each => each.KillAsync()));
         await DataArchive.PackAsync(archive, cluster.Nodes, files);
     }
 
-    private static ReleasedGroup GroupOf(string prefix, long revisionBefore) => new(
-        prefix,
-        revisionBefore,
-        [.. Body(prefix)
-            .Concat(Tail())
-            .Select((write, i) => new ExpectedKey(prefix + write.Key, write.Value, revisionBefore + i + 1))
-            .GroupBy(write => write.Key, StringComparer.Ordinal)
-            .Select(writes => writes.Last())]);
+    private static ReleasedGroup GroupOf(string prefix, long revisionBefore) => GroupOf(
+        prefix, Body(prefix).Concat(Tail()).Select((write, i) => new ExpectedKey(prefix + write.Key, write.Value, revisionBefore + i + 1)));
 
-    /// <summary>Writes sequentially, so that the revision of each write is predictable. Returns the last revision.</summary>
-    private static async Task<long> WriteAsync(NodeUnderTest node, string prefix, IEnumerable<(string Key, byte[]? Value)> writes)
+    private static ReleasedGroup GroupOf(string prefix, IEnumerable<ExpectedKey> writes) =>
+        new(prefix, [.. writes.GroupBy(write => write.Key, StringComparer.Ordinal).Select(ofKey => ofKey.Last())]);
+
+    private static async Task<List<ExpectedKey>> WriteAsync(NodeUnderTest node, string prefix, IEnumerable<(string, byte[]?)> writes)
     {
-        var revision = 0L;
+        var written = new List<ExpectedKey>();
         foreach (var (key, value) in writes)
         {
             var answer = value is null ? await node.Client.DeleteAsync(prefix + key) : await node.Client.SetAsync(prefix + key, value);
             Assert.True(answer.IsSuccess, answer.ToString());
-            revision = answer.Revision;
+            written.Add(new ExpectedKey(prefix + key, value, answer.Revision));
         }
 
-        return revision;
+        return written;
     }
 
     /// <summary>Writes values from empty to over a thousand bytes, deletes a seventh of the keys, and adds edge-case keys.</summary>

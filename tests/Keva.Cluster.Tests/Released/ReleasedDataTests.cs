@@ -15,15 +15,25 @@ public sealed class ReleasedDataTests(ITestOutputHelper output)
         var archive = await Releases.ArchiveAsync(release, ReleasedData.FileName, path => ReleasedData.CreateArchiveAsync(output, path));
         using var data = new TemporaryDirectory();
         var groups = await ReleasedData.UnpackAsync(archive, data.Path);
-        await using var cluster = await ClusterUnderTest.StartAsync(output, directoryOf: data.Sub, settings: ElectionTimeouts.Quick);
+        await using var cluster = new ClusterUnderTest(output, directoryOf: data.Sub, settings: ElectionTimeouts.Quick);
         var keys = groups.SelectMany(group => group.Keys).Append(new ExpectedKey(ReleasedData.DeletedSpace + "key", null, 0)).ToList();
-        await AssertAllIsThereAsync(cluster, groups, keys);
 
-        // Each group continues its own revisions. So the spaces are still spaces.
+        // The first node has written the backup, so only the other two have the last writes in their journals.
+        await OneNodeMissing.StartAsync(cluster, cluster.Nodes[0], () => AssertAllIsThereAsync(cluster, groups, keys));
+        await AssertAllIsThereAsync(cluster, groups, keys);
+        Assert.Equal(
+            groups.Select(group => group.Prefix).Where(prefix => prefix.Length > 0).Order(StringComparer.Ordinal),
+            await SpacesOfAsync(cluster.Nodes[0]));
+
+        // With one Raft group, revisions rise by one. With several, all groups share one order, which continues above all of them.
+        var last = keys.Max(key => key.Revision);
         foreach (var group in groups)
         {
-            var written = new ExpectedKey(group.Prefix + "written by today's program", [1, 2, 3], group.LastRevision + 1);
-            Assert.Equal(written.Revision, (await cluster.Nodes[0].Client.SetAsync(written.Key, written.Value!)).Revision);
+            var key = group.Prefix + "written by today's program";
+            byte[] value = [1, 2, 3];
+            var written = new ExpectedKey(key, value, (await cluster.Nodes[0].Client.SetAsync(key, value)).Revision);
+            Assert.InRange(written.Revision, last + 1, groups.Count == 1 ? last + 1 : long.MaxValue);
+            last = written.Revision;
             keys.Add(written);
         }
 
@@ -58,8 +68,13 @@ public sealed class ReleasedDataTests(ITestOutputHelper output)
         Assert.True(restored > 0 || Releases.Written is not null, "no release has a backup");
     }
 
+    private static async Task<IEnumerable<string?>> SpacesOfAsync(NodeUnderTest node) =>
+        (await node.Client.SendAsync(HttpMethod.Get, "/v1/spaces")).Json.GetProperty("spaces").EnumerateArray()
+            .Select(space => space.GetProperty("prefix").GetString())
+            .Order(StringComparer.Ordinal);
+
     private static Task AssertAllIsThereAsync(ClusterUnderTest cluster, IReadOnlyList<ReleasedGroup> groups, List<ExpectedKey> keys) =>
-        Task.WhenAll(cluster.Nodes.Select(async node =>
+        Task.WhenAll(cluster.Running.Select(async node =>
         {
             // After these reads the node has all acknowledged writes, so the following reads can use its local state.
             foreach (var group in groups)

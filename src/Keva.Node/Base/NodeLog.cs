@@ -50,6 +50,19 @@ internal static partial class NodeLog
     [LoggerMessage(140, LogLevel.Warning, "{Problem}")]
     public static partial void DoubtfulSetting(ILogger logger, string problem);
 
+    [LoggerMessage(141, LogLevel.Warning,
+        "The cluster will rise to command version {Version}. To go back, use the copy of this node's old files in {Path}. "
+        + "Delete that folder when you no longer need it")]
+    public static partial void UpgradeCopyKept(ILogger logger, int version, string path);
+
+    [LoggerMessage(142, LogLevel.Warning,
+        "Before it upgrades its data, the node must copy its old files to {Path}. That needs {Needed}, but only {Free} is free. "
+        + "The node waits until the disk has room")]
+    public static partial void UpgradeCopyLacksRoom(ILogger logger, string path, string needed, string free);
+
+    [LoggerMessage(143, LogLevel.Warning, "This node does not serve yet: {Reason}")]
+    public static partial void WaitingForUpgrade(ILogger logger, string reason);
+
     [LoggerMessage(200, LogLevel.Information, "Term {Term}: {Leader} leads; this node is {Role}")]
     public static partial void LeadershipChanged(ILogger logger, long term, string leader, string role);
 

@@ -134,6 +134,9 @@ public sealed record ClusterView(
     /// <summary>Why this node neither votes nor serves; null if it is not in quarantine.</summary>
     internal Quarantine? Quarantine { get; init; }
 
+    /// <summary>Why this node serves nothing until the cluster has a higher command version; null if the version suffices.</summary>
+    internal string? VersionWait { get; init; }
+
     /// <summary>Whether this node lacks entries that were committed seconds ago, while the group serves without this node.</summary>
     internal bool IsFarBehind { get; init; }
 

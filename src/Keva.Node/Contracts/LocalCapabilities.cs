@@ -15,7 +15,7 @@ internal static class LocalCapabilities
         | NodeAbilities.BriefDeletions | NodeAbilities.HistoryCheck | NodeAbilities.SnapshotWindow | NodeAbilities.OrderedRequests
         | NodeAbilities.SessionRevocation | NodeAbilities.AwaitedCommits | NodeAbilities.TermIdentities | NodeAbilities.ChangeFeeds
         | NodeAbilities.Quotas | NodeAbilities.Usage | NodeAbilities.VoteHandover | NodeAbilities.BackupFiles
-        | NodeAbilities.KeptMoments;
+        | NodeAbilities.KeptMoments | NodeAbilities.VersionFloor;
 
     /// <summary>Whether no member is known to lack the capability. So a member that is down turns no feature off.</summary>
     public static bool IsCommon(NodeAbilities capability, ClusterView view) =>

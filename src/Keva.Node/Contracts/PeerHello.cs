@@ -150,6 +150,9 @@ public enum NodeAbilities : ulong
     /// <summary>The node keeps the moment of a list for its later pages.</summary>
     KeptMoments = 67108864,
 
+    /// <summary>The node serves no cluster below <see cref="CommandVersions.Floor"/>, but raises its version.</summary>
+    VersionFloor = 134217728,
+
     /// <summary>The capabilities of the first release that had this enum. Later capabilities are not included.</summary>
     Latest = AnonymousRights,
 }
@@ -177,7 +180,7 @@ public sealed record PeerHello(
     ClusterConfiguration? FirstConfiguration)
 {
     /// <summary>The latest version of log commands that the node can read.</summary>
-    public int CommandVersion { get; init; } = CommandVersions.First;
+    public int CommandVersion { get; init; } = CommandVersions.Floor;
 
     /// <summary>The command version at which the node wants to form a new cluster; null if the node's release announces none.</summary>
     internal int? WantedCommandVersion { get; init; }

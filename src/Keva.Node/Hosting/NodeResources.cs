@@ -95,13 +95,15 @@ internal sealed class NodeResources : IAsyncDisposable
     /// <summary>Opens the resources that <paramref name="foundation"/> does not contain, and binds the port for other nodes.</summary>
     /// <param name="foundation">This method takes ownership of the foundation, even if the method fails.</param>
     /// <param name="logger">Receives the node's log lines.</param>
+    /// <param name="cancellation">Ends the wait for room for the <see cref="UpgradeCopy"/>.</param>
     /// <exception cref="IOException">The port or the working directory cannot be used. The message says which one and why.</exception>
-    public static async Task<NodeResources> OpenAsync(NodeFoundation foundation, ILogger logger)
+    public static async Task<NodeResources> OpenAsync(NodeFoundation foundation, ILogger logger, CancellationToken cancellation)
     {
         ICheckpointStore? stored = null;
         NodeResources? resources = null;
         try
         {
+            await new UpgradeCopy(foundation.Directory, logger, TimeProvider.System).KeepAsync(cancellation);
             stored = SqliteCheckpointStore.Open(foundation.Directory.CheckpointPath);
             resources = new NodeResources(foundation, stored, logger);
             await resources.ListenAsync(logger);

@@ -33,6 +33,7 @@ public sealed class NeighbourTests(ITestOutputHelper output)
         }
 
         await scenario.AssertConsistentAsync();
+        Assert.DoesNotContain(nodes, node => Directory.Exists(Path.Combine(node.DataDirectory, OldClusterTests.CopyName)));
         await ChangeProgramAsync(nodes[0], program: null);
         await AssertBothAskForTokensAsync(nodes[0], nodes[1]);
     }

@@ -25,8 +25,10 @@ public sealed class ReleasedMoveTests(ITestOutputHelper output) : IDisposable
         await using var cluster = new ClusterUnderTest(output, settings: ElectionTimeouts.Quick, directoryOf: data.Sub);
         var node = cluster.Nodes[0];
         node.EtcdAddress = EtcdConnection.NewAddress();
-        cluster.StartAll();
-        await cluster.WaitUntilReadyAsync();
+        await OneNodeMissing.StartAsync(
+            cluster,
+            cluster.Nodes[^1],
+            () => ExpectedKey.AssertAllAsync(node, acknowledged.Keys, key => OneNodeMissing.ReadAsync(node, key)));
         await EtcdConnection.WaitUntilHealthyAsync(node.EtcdAddress);
         await node.WaitForWholeSpacesAsync();
         await ReleasedMove.WaitForObstacleAsync(node);

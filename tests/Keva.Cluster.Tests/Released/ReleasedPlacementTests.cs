@@ -21,7 +21,8 @@ public sealed class ReleasedPlacementTests(ITestOutputHelper output) : IDisposab
     public async Task A_cluster_finishes_the_move_of_a_replica_that_began_at_command_version_10()
     {
         var recorded = await UnpackAsync("replica-move-at-version-10.tar.br");
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, ElectionTimeouts.Quick, data.Sub);
+        await using var cluster = new ClusterUnderTest(output, size: 4, ElectionTimeouts.Quick, data.Sub);
+        await StartWithoutReceiverAsync(cluster, recorded);
 
         await AssertMovedAsync(cluster, recorded);
     }
@@ -30,7 +31,8 @@ public sealed class ReleasedPlacementTests(ITestOutputHelper output) : IDisposab
     public async Task An_operator_finishes_a_removal_that_began_at_command_version_6()
     {
         var recorded = await UnpackAsync("removal-at-version-6.tar.br");
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, ElectionTimeouts.Quick, data.Sub);
+        await using var cluster = new ClusterUnderTest(output, size: 4, ElectionTimeouts.Quick, data.Sub);
+        await StartWithoutReceiverAsync(cluster, recorded);
         var leaving = cluster[recorded.From];
         var others = cluster.AllBut(leaving);
 
@@ -43,6 +45,15 @@ public sealed class ReleasedPlacementTests(ITestOutputHelper output) : IDisposab
         await Eventually.BecomesTrueAsync(() => !leaving.IsRunning, "the removed node ends");
         await others.WaitForMembersAsync(others, voters: 3);
         await AssertMovedAsync(cluster, recorded);
+    }
+
+    private static Task StartWithoutReceiverAsync(ClusterUnderTest cluster, Recorded recorded)
+    {
+        var reader = cluster.AllBut(cluster[recorded.To], cluster[recorded.From])[0];
+        return OneNodeMissing.StartAsync(
+            cluster,
+            cluster[recorded.To],
+            () => ExpectedKey.AssertAllAsync(reader, recorded.Keys, key => OneNodeMissing.ReadAsync(reader, key)));
     }
 
     private static async Task AssertMovedAsync(ClusterUnderTest cluster, Recorded recorded)

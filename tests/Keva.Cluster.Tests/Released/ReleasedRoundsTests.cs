@@ -26,8 +26,7 @@ public sealed class ReleasedRoundsTests(ITestOutputHelper output) : IDisposable
         await using var cluster = new ClusterUnderTest(output, directoryOf: data.Sub);
         var node = cluster.Nodes[0];
         node.EtcdAddress = EtcdConnection.NewAddress();
-        cluster.StartAll();
-        await cluster.WaitUntilReadyAsync();
+        await OneNodeMissing.StartAsync(cluster, cluster.Nodes[^1], () => AssertEqualCountersAsync(node, acknowledged.Counts));
         await EtcdConnection.WaitUntilHealthyAsync(node.EtcdAddress);
         await node.WaitForWholeSpacesAsync();
         await AssertCountersAsync(cluster, atLeast: acknowledged.Counts, acknowledged.Counts);
@@ -46,6 +45,16 @@ public sealed class ReleasedRoundsTests(ITestOutputHelper output) : IDisposable
         Assert.True(restore.ExitCode == 0, restore.Errors);
         await using var restored = await ClusterUnderTest.StartAsync(output, size: 1, directoryOf: _ => data.Sub("restored"));
         await AssertCountersAsync(restored, atLeast: acknowledged.CountsBeforeBackup, acknowledged.Counts);
+    }
+
+    private static async Task AssertEqualCountersAsync(NodeUnderTest node, long[] acknowledged)
+    {
+        foreach (var (client, count) in acknowledged.Index())
+        {
+            var counters = await Task.WhenAll(ReleasedRounds.CountersOf(client).Select(key => OneNodeMissing.ReadAsync(node, key)));
+            var applied = Assert.Single(counters.Select(counter => counter.Json.GetInt64()).Distinct());
+            Assert.InRange(applied, count, count + 1);
+        }
     }
 
     private static async Task AssertCountersAsync(ClusterUnderTest cluster, long[] atLeast, long[] acknowledged)

@@ -34,10 +34,10 @@ public sealed record ClusterIdentity(
 }
 
 /// <summary>Uses Raft's state to build the view of the cluster that users see: the members, the leader and their status.</summary>
-internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core, Func<TimeSpan> now)
+internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core, VersionFloor floor, Func<TimeSpan> now)
 {
     private readonly CommandVersionPolicy upgrade = new(identity.Self);
-    private readonly Readiness readiness = new(identity, core);
+    private readonly Readiness readiness = new(identity, core, floor);
     private readonly LostVotes lostVotes = new();
     private TimeSpan? leaderContact;
     private NodeId seenLeader;
@@ -66,6 +66,7 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
             ("adds or moves", change.Put.Select(member => $"{member.Name} at {member.PeerAddress}")),
             ("promotes", change.Promote.Select(NameOf)),
             ("takes the vote from the stopping or silent", change.Demote.Select(NameOf)),
+            ("raises the command version to", change.CommandVersion is { } version ? [$"{version}"] : []),
         }.Where(part => part.Names.Any()).Select(part => $"{part.Verb} {string.Join(", ", part.Names)}"));
 
     /// <param name="driver">The consensus.</param>
@@ -121,7 +122,7 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
                 CommandsHeldBackBy = upgrade.HeldBackBy(core.Configuration, connected, wantedCommands),
                 Health = health,
                 Quarantine = readiness.OwnQuarantine,
-
+                VersionWait = floor.WhyWaiting,
                 IsFarBehind = readiness.IsFarBehind(health),
                 GroupSizes = Capacity?.Groups ?? [],
             },

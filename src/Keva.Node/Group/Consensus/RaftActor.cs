@@ -43,6 +43,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     private readonly RaftDriver driver;
     private readonly RaftActorPorts ports;
     private readonly ClusterViewBuilder views;
+    private readonly VersionFloor floor;
     private readonly Autopilot autopilot;
     private readonly OrderlyStop stop;
     private readonly WriteAdmission admission;
@@ -83,9 +84,11 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         {
             IsLastResort = IsLastResort,
             HoldsReads = HoldsReads,
+            MustNotLead = MustNotLead,
             DemotesVoters = setup.Group == GroupId.Zero,
             CommittedBeforeStart = setup.Quarantine.Commits.Find(setup.Group),
         };
+        floor = new VersionFloor(setup.Group, core, connected, setup.Now(), setup.Logger);
         quarantine = new QuarantineMonitor(setup.Quarantine, setup.Group, core);
         ShareVerdict();
         ports = new RaftActorPorts(collaborators, Self, core.Log, OnChangeEnded) { Complete = Complete };
@@ -102,12 +105,12 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         };
         setup.Observer?.OnConsensusStarted(driver);
         handover = new LeaderHandover(core, setup, health, ports);
-        admission = new WriteAdmission(driver, ports, setup, journal);
-        views = new ClusterViewBuilder(setup.Identity, core, setup.Now) { Capacity = admission.Capacity };
+        admission = new WriteAdmission(driver, ports, setup, floor, journal);
+        views = new ClusterViewBuilder(setup.Identity, core, floor, setup.Now) { Capacity = admission.Capacity };
         var now = setup.Now();
         ticks = new TickCounter(
             options.TickInterval, options.SharesHeartbeats ? new TimeSpan(now.Ticks - (now.Ticks % options.TickInterval.Ticks)) : now);
-        autopilot = new Autopilot(driver, setup.Membership, setup.Self, setup.DownAfter)
+        autopilot = new Autopilot(driver, floor, setup.Membership, setup.Self, setup.DownAfter)
         {
             IsNeededBySpace = member => setup.Guard?.IsNeeded(driver, member) == true,
             HasCapacity = admission.Capacity.HasCapacityToVote,
@@ -208,6 +211,8 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         member == setup.Self ? stop.IsAnnounced(setup.Now()) : health.IsStopping(member, setup.Now());
 
     private bool HoldsReads() => admission.IsExpiring;
+
+    private bool MustNotLead() => floor.IsHeldBack;
 
     private ChangeVeto? CheckChange(ConfigurationChange change) => setup.Guard?.CheckChange(driver, change);
 
@@ -519,6 +524,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     {
         ticksSinceView = 0;
         CheckHealth();
+        floor.Report();
         quarantine.Check(connected.Keys, setup.Now(), Send);
         var view = views.Build(driver, connected, candidates, actorCluster, quarantine.AddTo(health.Current, setup.Now()), wantedCommands);
         collaborators.Gateway.Tell(view with { LogTime = health.Time }, Self);

@@ -1,5 +1,6 @@
 using Keva.Node.Base.Text;
 using Keva.Node.Consensus;
+using Keva.Node.Group.Membership;
 using Keva.Node.Health;
 using Keva.Raft;
 using Keva.Raft.Driver;
@@ -8,7 +9,7 @@ using Keva.Raft.Messages;
 namespace Keva.Node.Group.Consensus;
 
 /// <summary>Decides whether this node's replica of a Raft group is ready for clients.</summary>
-internal sealed class Readiness(ClusterIdentity identity, RaftCore core)
+internal sealed class Readiness(ClusterIdentity identity, RaftCore core, VersionFloor floor)
 {
     private LogIndex? initialCommit;
 
@@ -38,6 +39,11 @@ internal sealed class Readiness(ClusterIdentity identity, RaftCore core)
             return identity.IsJoiner || !core.Leader.IsNone
                 ? "the node is joining its cluster"
                 : "this node is no longer a member of its cluster; to have it join again, start it with --join";
+        }
+
+        if (floor.WhyWaiting is { } wait)
+        {
+            return wait;
         }
 
         if (driver.IsInstallingSnapshot)

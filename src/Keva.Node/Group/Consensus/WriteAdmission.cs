@@ -1,6 +1,7 @@
 using Keva.Node.Consensus;
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Group.Capacity;
+using Keva.Node.Group.Membership;
 using Keva.Node.Group.Expiry;
 using Keva.Node.Group.FailureDetection;
 using Keva.Node.Platform.Memory;
@@ -29,6 +30,7 @@ internal sealed class WriteAdmission : IGatedLog
     private readonly RaftDriver driver;
     private readonly RaftActorPorts ports;
     private readonly RaftActorSetup setup;
+    private readonly VersionFloor floor;
     private readonly JournalMonitor journal;
     private readonly WriteGate gate;
     private readonly QuotaGate quotas;
@@ -41,11 +43,12 @@ internal sealed class WriteAdmission : IGatedLog
     private Term ledTerm;
     private bool quorumHasDiskSpace = true;
 
-    public WriteAdmission(RaftDriver driver, RaftActorPorts ports, RaftActorSetup setup, JournalMonitor journal)
+    public WriteAdmission(RaftDriver driver, RaftActorPorts ports, RaftActorSetup setup, VersionFloor floor, JournalMonitor journal)
     {
         this.driver = driver;
         this.ports = ports;
         this.setup = setup;
+        this.floor = floor;
         this.journal = journal;
         Capacity = new CapacityMonitor(setup.Self, setup.Memory);
         eviction = new EvictionSchedule(Capacity.BytesToEvict);
@@ -263,13 +266,13 @@ internal sealed class WriteAdmission : IGatedLog
         }
     }
 
-    /// <summary>Refuses the proposals that the guard does not admit, and returns the others.</summary>
+    /// <summary>Refuses the proposals that must not enter the log now, and returns the others.</summary>
     private IReadOnlyList<Proposal> ApplyGuard(Submission submission)
     {
         var proposals = submission.Proposals;
         for (var i = proposals.Count - 1; i >= 0; i--)
         {
-            if (setup.Guard?.Admits(driver, proposals[i].Payload) == false)
+            if (floor.NeedsRaise || setup.Guard?.Admits(driver, proposals[i].Payload) == false)
             {
                 // This reason tells the client to try again.
                 Refuse(submission with { Proposals = [proposals[i]] }, ProposalRefusal.Busy);

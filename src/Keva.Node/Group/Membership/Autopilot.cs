@@ -15,10 +15,11 @@ namespace Keva.Node.Group.Membership;
 /// Akka.Cluster. So in such a group, this class decides only the version of log commands.
 /// </summary>
 /// <param name="driver">Runs Raft on this node.</param>
+/// <param name="floor">Raises the command version of old data, before any other change.</param>
 /// <param name="settings">The rules by which the leader adds and removes members.</param>
 /// <param name="self">This node.</param>
 /// <param name="downAfter">How long a node may be without contact before its application's actors are considered dead.</param>
-internal sealed class Autopilot(RaftDriver driver, MembershipSettings settings, NodeId self, TimeSpan downAfter)
+internal sealed class Autopilot(RaftDriver driver, VersionFloor floor, MembershipSettings settings, NodeId self, TimeSpan downAfter)
 {
     private readonly MembershipPolicy members = new(settings, self);
     private readonly ActorClusterPolicy actorSystems = new(downAfter);
@@ -35,7 +36,7 @@ internal sealed class Autopilot(RaftDriver driver, MembershipSettings settings, 
     /// <inheritdoc cref="AutopilotState.IsStopping"/>
     public required Func<NodeId, bool> IsStopping { get; init; }
 
-    /// <summary>If this node leads, begins the next change. Returns that change if it concerns the members; otherwise null.</summary>
+    /// <summary>If this node leads, begins the next change. Returns that change if operators should hear of it.</summary>
     /// <param name="connected">The nodes that answer.</param>
     /// <param name="candidates">The nodes of this cluster known through gossip.</param>
     /// <param name="actorCluster">The Akka cluster; null if nothing is known about it yet.</param>
@@ -50,6 +51,11 @@ internal sealed class Autopilot(RaftDriver driver, MembershipSettings settings, 
     {
         var core = driver.Core;
         RememberZones(candidates);
+        if (driver.IsLeader && floor.IsHeldBack)
+        {
+            core.Resign();
+        }
+
         if (!driver.IsLeader)
         {
             members.Reset();
@@ -60,6 +66,12 @@ internal sealed class Autopilot(RaftDriver driver, MembershipSettings settings, 
         if (core.Configuration.IsJoint || !core.IsConfigurationCommitted)
         {
             return null;
+        }
+
+        if (floor.NeedsRaise)
+        {
+            var raise = floor.Raise(self, now);
+            return raise is not null && driver.ChangeConfiguration(raise, out _) == ConfigurationRefusal.None ? raise : null;
         }
 
         if (!core.IsConfigurationInLog && candidates.Any(peer => peer.IsJoining && core.Configuration.Find(peer.Node) is not null))

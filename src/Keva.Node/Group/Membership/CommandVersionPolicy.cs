@@ -10,8 +10,8 @@ namespace Keva.Node.Group.Membership;
 internal sealed class CommandVersionPolicy(NodeId self)
 {
     /// <summary>
-    /// The version that the log may use from now on; null for no change. A member that does not answer is assumed to understand only the
-    /// first version, because the member may come back running Keva's first release.
+    /// The version that the log may use from now on; null for no change. A member that does not answer is assumed to read only
+    /// <see cref="CommandVersions.Floor"/>, because it may come back with the oldest release that is admitted.
     /// </summary>
     /// <param name="configuration">The cluster's Raft configuration.</param>
     /// <param name="connected">The members that answer.</param>
@@ -35,5 +35,5 @@ internal sealed class CommandVersionPolicy(NodeId self)
                 .Order(StringComparer.Ordinal)];
 
     public int VersionOf(NodeId member, IReadOnlyDictionary<NodeId, PeerConnected> connected) =>
-        member == self ? CommandVersions.Latest : connected.GetValueOrDefault(member)?.CommandVersion ?? CommandVersions.First;
+        member == self ? CommandVersions.Latest : connected.GetValueOrDefault(member)?.CommandVersion ?? CommandVersions.Floor;
 }

@@ -265,7 +265,11 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
     private KevaFailure? RefusalOf(ReadConsistency consistency) =>
         Refusal() ?? (consistency == ReadConsistency.Stale ? null : ValidateCaughtUp());
 
-    private KevaFailure? Refusal() => ValidateOpen() ?? quarantineFailure();
+    private KevaFailure? Refusal() => ValidateOpen() ?? quarantineFailure() ?? ValidateVersion();
+
+    private KevaFailure? ValidateVersion() => views.Current.VersionWait is { } reason
+        ? new KevaFailure(KevaError.NotReady, $"this node does not serve yet, and nothing was done: {reason}")
+        : null;
 
     private KevaFailure? ValidateOpen()
     {

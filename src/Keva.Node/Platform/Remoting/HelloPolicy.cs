@@ -1,5 +1,6 @@
 using Keva.Raft;
 using Keva.Raft.Membership;
+using Keva.Store.Commands;
 
 namespace Keva.Node.Remoting;
 
@@ -26,18 +27,26 @@ public static class HelloPolicy
         ValidateSameCluster(own, remote)
         ?? ValidateNotSelf(own, remote)
         ?? ValidateUniqueId(connectedAt, remote)
-        ?? (configuration is null ? null : WhyTooOld(configuration, remote))
+        ?? WhyTooOld(configuration, remote)
         ?? (configuration is null ? null : ValidateUniqueName(configuration, connectedAt, remote));
 
     /// <summary>
     /// Returns null if the other node's release can read the cluster's log. Otherwise returns the reason why that node must not get the
     /// log. If it got the log, it would stop at the first entry that it cannot read.
     /// </summary>
-    public static string? WhyTooOld(ClusterConfiguration configuration, PeerHello remote) =>
-        remote.CommandVersion < configuration.CommandVersion
+    public static string? WhyTooOld(ClusterConfiguration? configuration, PeerHello remote)
+    {
+        if (remote.CommandVersion < CommandVersions.Floor)
+        {
+            return $"'{remote.Name}' runs Keva {remote.SoftwareVersion}, but the other node works only with 1.3.0 and later: "
+                + "stop all nodes, then start them with the new program";
+        }
+
+        return remote.CommandVersion < configuration?.CommandVersion
             ? $"'{remote.Name}' runs Keva {remote.SoftwareVersion}, which is too old to read this cluster's log: "
                 + $"start '{remote.Name}' with the release that the other nodes run"
             : null;
+    }
 
     private static string? ValidateSameCluster(PeerHello own, PeerHello remote)
     {

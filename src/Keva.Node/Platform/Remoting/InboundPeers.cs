@@ -74,8 +74,7 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
     /// If the peer's release is too old to read the cluster's log, returns the reason why this node must send it nothing. Otherwise returns
     /// null. Can be called from any thread.
     /// </summary>
-    public string? WhyTooOld(PeerHello remote) =>
-        known.Configuration is { } configuration ? HelloPolicy.WhyTooOld(configuration, remote) : null;
+    public string? WhyTooOld(PeerHello remote) => HelloPolicy.WhyTooOld(known.Configuration, remote);
 
     /// <summary>From now on, messages for this Raft group go to the given actor. Only the membership actor calls this.</summary>
     public void Serve(GroupId group, IActorRef consensus) =>

@@ -22,6 +22,12 @@ public sealed class CommandVersionPolicyTests
     private static Dictionary<NodeId, PeerConnected> Connected(params (ulong Id, int Version)[] peers) =>
         peers.ToDictionary(peer => new NodeId(peer.Id), peer => new PeerConnected(new NodeId(peer.Id), "1.0", peer.Version));
 
+    private static PeerHello Peer(string release, int version) =>
+        new("keva", new ClusterId(1), new NodeId(4), "host4", "host4:3700", "host4:3800", release, FirstConfiguration: null)
+        {
+            CommandVersion = version,
+        };
+
     [Fact]
     public void The_command_version_rises_once_all_members_support_it()
     {
@@ -44,28 +50,36 @@ public sealed class CommandVersionPolicyTests
     }
 
     [Fact]
-    public void A_disconnected_member_blocks_a_command_version_upgrade()
+    public void A_disconnected_member_holds_back_every_version_above_the_floor()
     {
-        var connected = Connected((2, CommandVersions.Latest));
+        const int Later = CommandVersions.Floor + 1;
+        var connected = Connected((2, Later));
 
-        Assert.Null(upgrade.Next(Cluster(), connected, CommandVersions.Latest));
-        Assert.Equal(["host3"], upgrade.HeldBackBy(Cluster(), connected, CommandVersions.Latest));
-        Assert.Empty(upgrade.HeldBackBy(Cluster(CommandVersions.Latest), connected, CommandVersions.Latest));
+        Assert.Equal(CommandVersions.Floor, upgrade.VersionOf(new NodeId(3), connected));
+        Assert.Null(upgrade.Next(Cluster(CommandVersions.Floor), connected, Later));
+        Assert.Contains("host3", upgrade.HeldBackBy(Cluster(CommandVersions.Floor), connected, Later));
+        Assert.DoesNotContain("host2", upgrade.HeldBackBy(Cluster(CommandVersions.Floor), connected, Later));
     }
 
     [Fact]
-    public void A_peer_too_old_for_the_command_version_is_refused()
+    public void A_peer_that_cannot_read_the_floor_is_refused_by_every_node()
     {
-        var old = new PeerHello(
-            "keva", new ClusterId(1), new NodeId(4), "host4", "host4:3700", "host4:3800", "0.1.0", FirstConfiguration: null);
+        var old = Peer("1.2.0", CommandVersions.Floor - 1);
 
-        Assert.Null(HelloPolicy.WhyTooOld(Cluster(), old));
-        Assert.StartsWith(
-            "'host4' runs Keva 0.1.0, which is too old to read",
-            HelloPolicy.WhyTooOld(Cluster(CommandVersions.Latest), old),
-            StringComparison.Ordinal);
-        Assert.Null(HelloPolicy.WhyTooOld(Cluster(CommandVersions.Latest), old with { CommandVersion = CommandVersions.Latest }));
+        foreach (var configuration in (ClusterConfiguration?[])[null, Cluster(), Cluster(CommandVersions.Floor)])
+        {
+            var reason = HelloPolicy.WhyTooOld(configuration, old);
+            Assert.StartsWith("'host4' runs Keva 1.2.0", reason, StringComparison.Ordinal);
+            Assert.Contains("stop all nodes", reason, StringComparison.Ordinal);
+            Assert.Null(HelloPolicy.WhyTooOld(configuration, Peer("1.3.0", CommandVersions.Floor)));
+        }
     }
+
+    [Fact]
+    public void A_peer_too_old_for_the_command_version_is_refused() => Assert.StartsWith(
+        "'host4' runs Keva 1.3.0, which is too old to read",
+        HelloPolicy.WhyTooOld(Cluster(CommandVersions.Floor + 1), Peer("1.3.0", CommandVersions.Floor)),
+        StringComparison.Ordinal);
 
     [Fact]
     public void An_encoded_configuration_includes_the_command_version_unless_it_is_the_first_version()

@@ -14,10 +14,10 @@ internal sealed record ChildProgram(bool Succeeded, string Output, string Compla
     public static async Task<ChildProgram> RunAsync(
         string program, string[] arguments, CancellationToken cancellation, IReadOnlyDictionary<string, string>? variables = null)
     {
+        using var noInput = File.OpenNullHandle();
         var start = new ProcessStartInfo(program, arguments)
         {
-            UseShellExecute = false,
-            RedirectStandardInput = true,
+            StandardInputHandle = noInput,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
@@ -33,15 +33,13 @@ internal sealed record ChildProgram(bool Succeeded, string Output, string Compla
 
         try
         {
-            using var process = Process.Start(start)!;
-            process.StandardInput.Close();
-            var texts = await Task.WhenAll(
-                process.StandardOutput.ReadToEndAsync(cancellation), process.StandardError.ReadToEndAsync(cancellation));
-            await process.WaitForExitAsync(cancellation);
-            var lines = texts[1].Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            var run = await Process.RunAndCaptureTextAsync(start, cancellation);
+            cancellation.ThrowIfCancellationRequested();
+            var exitCode = run.ExitStatus.ExitCode;
+            var lines = run.StandardError.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
                 .Select(line => (line.StartsWith("keva: ", StringComparison.Ordinal) ? line["keva: ".Length..] : line).TrimEnd('.'))
-                .DefaultIfEmpty(FormattableString.Invariant($"{Path.GetFileName(program)} has exited with {process.ExitCode}"));
-            return new ChildProgram(process.ExitCode == 0, texts[0], string.Join("; ", lines));
+                .DefaultIfEmpty(FormattableString.Invariant($"{Path.GetFileName(program)} has exited with {exitCode}"));
+            return new ChildProgram(exitCode == 0, run.StandardOutput, string.Join("; ", lines));
         }
         catch (Win32Exception exception)
         {

@@ -1,5 +1,5 @@
 image:
-  # An image of release 1.2 or later. A released chart names its image here. In the sources, this value is empty, and required.
+  # A released chart names its image here. In the sources, this value is empty, and required.
   repository: ""
   # Empty for the chart's version.
   tag: ""

@@ -51,7 +51,7 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            # The plain manifest of release 1.3 uses the same directory, so the chart can take over its claims.
+            # The former plain manifest used the same directory, so the chart can take over its claims.
             - { name: KEVA_WORKING_DIRECTORY, value: /data/keva-data/$(POD_NAME) }
             - { name: KEVA_ADDRESS, value: "https://$(POD_NAME).{{ $nodes }}:3800" }
             - name: KEVA__MEMBERSHIP__FOUNDERS

@@ -91,8 +91,7 @@ internal static class BenchRun
     {
         foreach (var build in options.Builds)
         {
-            var version = build.CommandVersion is null ? "" : FormattableString.Invariant($", at command version {build.CommandVersion}");
-            yield return $"'{build.SystemName}' is {build.Program}{version}";
+            yield return $"'{build.SystemName}' is {build.Program}";
         }
 
         if (ScenariosFor(options) is [SoakScenario])

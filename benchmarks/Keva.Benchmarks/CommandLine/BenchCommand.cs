@@ -42,12 +42,6 @@ internal static class BenchCommand
         Description = "Also measure today's program while it keeps versions of other keys.",
     };
 
-    private static readonly Option<int?> CommandVersion = new("--command-version")
-    {
-        Description = "Form the clusters of today's nodes at this command version, like a cluster that was not upgraded. "
-            + "The nodes of an older commit keep their default.",
-    };
-
     private static readonly Option<bool> EtcdUnshared = new("--etcd-unshared")
     {
         Description = "Also drive etcd with one gRPC connection for each request under way. Workloads with 64 KiB values always do.",
@@ -122,7 +116,7 @@ internal static class BenchCommand
         var root = new RootCommand(
             "Measures Keva on this machine, and other stores for comparison. docs/development/BENCHMARKS.md explains how.")
         {
-            Against, WithChanges, WithFollower, WithVersions, CommandVersion, EtcdUnshared,
+            Against, WithChanges, WithFollower, WithVersions, EtcdUnshared,
             Seconds, Minutes, Resume, Rounds, Only, ForBudgets, Json, Directory, List, CheckGenerator, Micro,
         };
         root.Validators.Add(result =>
@@ -248,7 +242,6 @@ internal static class BenchCommand
             WithChanges = result.GetValue(WithChanges) ? KevaBuild.WithChanges : null,
             WithFollower = result.GetValue(WithFollower) ? KevaBuild.WithFollower : null,
             WithVersions = result.GetValue(WithVersions) ? KevaBuild.WithVersions : null,
-            CommandVersion = result.GetValue(CommandVersion),
             Directory = directory,
         };
         if (result.GetValue(CheckGenerator))

@@ -23,7 +23,6 @@ internal static class JsonReport
             Machine = machine,
             options.Seconds,
             options.Rounds,
-            options.CommandVersion,
             Workloads = figures.Workloads.Select(workload => new
             {
                 Name = workload,

@@ -25,7 +25,7 @@ internal sealed class BenchContext(BenchOptions options, GeneratorProcess genera
 
     /// <summary>Starts a new cluster of today's build.</summary>
     public async Task<KevaCluster> StartCurrentAsync(int size = 3) =>
-        (KevaCluster)await StartAsync(new KevaCluster(Options.Current, Options.Directory, size));
+        (KevaCluster)await StartAsync(new KevaCluster(KevaBuild.Current, Options.Directory, size));
 
     /// <summary>Starts a new cluster of each compared store.</summary>
     /// <param name="suitsZooKeeper">Whether the scenario can drive ZooKeeper.</param>

@@ -44,19 +44,9 @@ internal sealed record BenchOptions
 
     public KevaBuild? WithVersions { get; init; }
 
-    /// <summary>The command version at which today's nodes form their clusters; null for the latest.</summary>
-    public int? CommandVersion { get; init; }
-
-    /// <summary>Today's program.</summary>
-    public KevaBuild Current => KevaBuild.Current with { CommandVersion = CommandVersion };
-
     /// <summary>All builds of Keva that the run compares.</summary>
     public KevaBuild[] Builds =>
-    [
-        .. new[] { Current, WithChanges, WithFollower, WithVersions, Ordinary, Release }
-            .OfType<KevaBuild>()
-            .Select(build => build.Commit is null ? build with { CommandVersion = CommandVersion } : build),
-    ];
+        [.. new[] { KevaBuild.Current, WithChanges, WithFollower, WithVersions, Ordinary, Release }.OfType<KevaBuild>()];
 
     /// <summary>The directory for the servers' data.</summary>
     public required string Directory { get; init; }

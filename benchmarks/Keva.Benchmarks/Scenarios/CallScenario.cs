@@ -69,7 +69,7 @@ internal sealed class CallScenario : IScenario
 
         if (context.Options.IsAgainstRedis && this == Plain)
         {
-            await stores.StartKevaAsync(context.Options.Current with { SystemName = ThreeNodes }, size: 3);
+            await stores.StartKevaAsync(KevaBuild.Current with { SystemName = ThreeNodes }, size: 3);
             await stores.StartRedisAsync();
         }
 

@@ -24,9 +24,6 @@ internal sealed record KevaBuild(string SystemName, string Program)
     /// <summary>The hash of an older build's commit; null for today's sources.</summary>
     public string? Commit { get; init; }
 
-    /// <summary>The command version at which the build's clusters form; null for the latest.</summary>
-    public int? CommandVersion { get; init; }
-
     /// <summary>The options with which new nodes found their cluster without listening for a former one.</summary>
     public string[] FoundingOptions => Commit is null ? ["--new-cluster"] : [];
 

@@ -51,9 +51,6 @@ internal sealed class KevaCluster : ServerCluster
 
     public override DialectName Dialect => etcdPorts.Count > 0 ? DialectName.Etcd : DialectName.Keva;
 
-    private string[] Settings =>
-        build.CommandVersion is { } version ? ["--set", FormattableString.Invariant($"cluster.command-version={version}")] : [];
-
     public override int PortOf(ServerNode node) => etcdPorts.GetValueOrDefault(node, node.Port);
 
     public override void Start(ServerNode node) => Start(node, ["--config-file", configFile]);
@@ -177,13 +174,6 @@ internal sealed class KevaCluster : ServerCluster
 
     protected override async Task SetUpAsync(CancellationToken cancellation)
     {
-        if (build.CommandVersion is { } wanted)
-        {
-            using var view = JsonDocument.Parse(await Client.GetStringAsync($"{Nodes[0].Url}/v1/cluster", cancellation));
-            var version = view.RootElement.GetProperty("command_version").GetInt32();
-            BenchmarkException.ThrowUnless(version == wanted, $"{Name} has formed at command version {version} instead of {wanted}");
-        }
-
         if (Name == KevaBuild.WithVersions.SystemName)
         {
             using var rule = new StringContent("""{"prefix":"settings/"}""", Encoding.UTF8, "application/json");
@@ -226,6 +216,6 @@ internal sealed class KevaCluster : ServerCluster
 
     private void Start(ServerNode node, string[] place) => node.Start(
         build.Program,
-        ["start", .. place, .. Settings, .. build.FoundingOptions, "--node-identity", node.Name, "--working-directory", node.DataDirectory],
+        ["start", .. place, .. build.FoundingOptions, "--node-identity", node.Name, "--working-directory", node.DataDirectory],
         StopWithBenchmark.Concat(disks?.EnvironmentOf(node.Name) ?? []).ToDictionary(StringComparer.Ordinal));
 }

@@ -1,4 +1,5 @@
 using Keva.Benchmarks.Scenarios;
+using Keva.Benchmarks.Servers;
 
 namespace Keva.Benchmarks.Soak;
 
@@ -20,7 +21,7 @@ internal sealed class SoakScenario : IScenario
         var isClean = false;
         try
         {
-            await using var cluster = new SoakCluster(context.Options.Current.Program, directory, context.OnDeath);
+            await using var cluster = new SoakCluster(KevaBuild.Current.Program, directory, context.OnDeath);
             isClean = await new SoakRun(context, cluster).RunAsync();
         }
         finally

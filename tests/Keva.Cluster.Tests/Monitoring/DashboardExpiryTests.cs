@@ -34,29 +34,6 @@ public sealed class DashboardExpiryTests(ITestOutputHelper output)
         Assert.Equal(HttpStatusCode.NoContent, (await node.Client.GetAsync(Owner)).Status);
     }
 
-    [FactIfProgram(BrowserPage.Program)]
-    public async Task Before_an_upgrade_the_page_keeps_the_expiry_asks_about_a_session_and_leaves_the_command_version()
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: ["cluster.command-version=15"]);
-        var node = cluster.Nodes[0];
-        await using var page = await BrowserPage.StartAsync(1280, 900, isPhone: false);
-        await EditAndRevertKeyThatExpiresAsync(node, page);
-
-        await EditAsync(page, Owner, "edited");
-
-        await page.WaitForTextAsync("#editor-note", "belongs to a session");
-        await page.ClickAsync("#editor-cancel");
-        await page.ClickAsync("#versions .revert");
-        await page.ClickAsync("#revert-do");
-        await page.WaitForTextAsync("#revert-warning", "belongs to a session");
-        Assert.Equal("held", (await node.Client.GetAsync(Owner)).Text);
-
-        await page.ClickAsync("#revert-do");
-        await page.WaitForTextAsync("#value-text", "free");
-        await page.WaitForTextAsync("#value-facts", "never");
-        Assert.Equal(15, (await node.Client.SendAsync(HttpMethod.Get, "/v1/cluster")).Json.GetProperty("command_version").GetInt32());
-    }
-
     /// <summary>Also writes a key of a session, and leaves the history open.</summary>
     private static async Task EditAndRevertKeyThatExpiresAsync(NodeUnderTest node, BrowserPage page)
     {

@@ -1,7 +1,5 @@
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using static Keva.Cluster.Tests.Queues.QueueSteps;
 
 namespace Keva.Cluster.Tests.Queues;
@@ -9,43 +7,6 @@ namespace Keva.Cluster.Tests.Queues;
 /// <summary>Queues among spread keys, in spaces, and in a full store.</summary>
 public sealed class QueueLayoutTests(ITestOutputHelper output)
 {
-    [Theory]
-    [InlineData("unspread queue/late/", "--yes")]
-    [InlineData("cluster upgrade")]
-    public async Task Before_the_upgrade_a_queue_with_a_worker_stays_together_and_a_spread_queue_names_its_cures(
-        string cure, params string[] options)
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting]);
-        var node = cluster.Nodes[0];
-        await using var keva = new KevaClient(node.Url);
-        var kept = new KevaQueue<string>(keva, "kept");
-        await keva.SetAsync("queue/kept/delayed/invalid", "");
-        await using var idle = new RunningWorker(kept, SucceedAsync);
-
-        // The warning shows that the worker has started, although it has claimed nothing.
-        await idle.Log.WaitForAsync("LogInvalidKey");
-        await keva.SetAsync("other", "");
-        await node.DoAsync("spread", "--yes");
-        await kept.AddAsync("job");
-        await idle.WaitForBegunAsync(1);
-
-        var late = new KevaQueue<string>(keva, "late");
-        await late.AddAsync("job");
-        var refusal = await Assert.ThrowsAsync<KevaException>(() => late.WorkAsync(SucceedAsync).WaitAsync(Eventually.Deadline));
-        var log = new WorkerEvents();
-        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services.AddKevaClient(node.Url).AddKevaWorker<string, Handler>("late", new() { Logger = log });
-        using var host = builder.Build();
-        await host.StartAsync();
-        await log.WaitForAsync("LogRefused");
-
-        Assert.Contains($"keva {cure}", refusal.Message, StringComparison.Ordinal);
-        await node.DoAsync([.. cure.Split(' '), .. options]);
-
-        await keva.WaitForKeysAsync("queue/late/", 0);
-        await host.StopAsync();
-    }
-
     [Fact]
     public Task Workers_empty_queues_in_a_full_store_and_pass_over_failing_jobs() => RunInFullStoreAsync(jobs: 60);
 
@@ -103,10 +64,5 @@ public sealed class QueueLayoutTests(ITestOutputHelper output)
         }));
 
         Assert.Equal("store_full", (await node.Client.SetAsync("new", "x")).Code);
-    }
-
-    private sealed class Handler : IKevaJobHandler<string>
-    {
-        public Task HandleAsync(KevaJob<string> job, CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

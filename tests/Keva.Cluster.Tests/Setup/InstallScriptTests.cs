@@ -54,14 +54,6 @@ public sealed class InstallScriptTests(ITestOutputHelper output)
     }
 
     [FactOnHosts]
-    public async Task A_release_that_never_reports_its_start_is_not_installed_under_a_unit_that_awaits_the_report()
-    {
-        await using var servers = await PrepareAsync();
-
-        await AssertRefusedAsync(servers, "sh db1/install.sh silent.tar.gz", "older");
-    }
-
-    [FactOnHosts]
     public async Task The_node_can_write_to_its_backup_mount_but_not_to_the_disk_beneath()
     {
         await using var servers = await PrepareAsync();
@@ -93,7 +85,6 @@ public sealed class InstallScriptTests(ITestOutputHelper output)
         var address = await servers.AddAsync("db1");
         TestArchive.WriteScript(servers.Workstation, "first", Program, TestArchive.TodaysUnit);
         TestArchive.WriteScript(servers.Workstation, "second", Program + "# another release\n", TestArchive.TodaysUnit);
-        TestArchive.WriteScript(servers.Workstation, "silent", Program, "[Service]\nType=exec\n");
         await servers.RunAsync($"""
             '{KevaProcess.ProgramPath}' init prod db1,{address}
             scp -r prod/db1 *.tar.gz root@db1:

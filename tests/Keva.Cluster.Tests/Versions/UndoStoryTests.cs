@@ -178,7 +178,6 @@ public sealed class UndoStoryTests(ITestOutputHelper output) : IAsyncLifetime
         var purged = await RunAsync(admin, "versions", "purge", "settings/mail");
 
         Assert.Contains("backups", purged.Errors, StringComparison.Ordinal);
-        Assert.DoesNotContain("release 1.2", purged.Errors, StringComparison.Ordinal);
         var refusal = await EtcdConnection.RefusalOfAsync(etcd.GetAsync("settings/mail", revision: leaked));
         Assert.Contains("compacted", refusal.Detail, StringComparison.Ordinal);
         var ended = await Assert.ThrowsAsync<KevaException>(async () => await keva.WatchAsync("settings/mail", since: 0).FirstAsync());

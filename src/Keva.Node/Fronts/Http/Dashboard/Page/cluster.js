@@ -7,9 +7,6 @@ const toleratedEntries = 1000;
 const shortcomings = { disk_full: 'disk full', disk_stalls: 'disk stalls', lags_behind: 'lags behind' };
 const faults = { slow_disk: 'slow disk', stuck: 'stuck', links_stall: 'links stall' };
 
-// The fallback for nodes of older releases, which do not report health.
-const unknownHealth = { voters: 0, serving: 0, needed: 0, survives: 0, has_quorum: null, sentence: 'Nobody could find out how the voters do', problems: [], to_do: ['ask all nodes: keva cluster status'] };
-
 /**
  * @param pictures the nodes' latest pictures, by the nodes' ids; at least one
  * @param preferred the picture to use if several are equally new
@@ -28,7 +25,7 @@ export function clusterOf(pictures, preferred) {
     term: best.term,
     commitIndex,
     members,
-    health: judging.health ?? unknownHealth,
+    health: judging.health,
     store: (leading ?? preferred).store ?? all.find((picture) => picture.store)?.store ?? null,
     inSpaces: judging.in_spaces ?? { keys: 0, bytes: 0, complete: true },
     deadLetters: preferred.dead_letters ?? 0,
@@ -45,7 +42,7 @@ function isNewer(picture, other) {
 
 /** The picture with the latest leader's health assessment: the leader's own, or else that of a node that the leader has informed. */
 function judgingPicture(all) {
-  const judged = all.filter((picture) => picture.health?.judged_by);
+  const judged = all.filter((picture) => picture.health.judged_by);
   const own = (picture) => Number(picture.node === picture.health.judged_by);
 
   // Only a node itself knows that its certificate is unusable, and that a restart is therefore unsafe.

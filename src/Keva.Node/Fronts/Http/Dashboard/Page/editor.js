@@ -1,11 +1,11 @@
-// The dialog that sets a key. It asks before it replaces a value that the user has not seen, replaces JSON with broken JSON, brings a key
-// back that has gone meanwhile, or detaches a key from its session.
+// The dialog that sets a key. It asks before it replaces a value that the user has not seen, replaces JSON with broken JSON, or brings a
+// key back that has gone meanwhile.
 
 import { byId, setAttribute, setText } from './dom.js';
 import { idOf } from './folders.js';
 import { bytes, count } from './format.js';
 import { findJsonFault } from './json-fault.js';
-import { detachesSession, noteOnExpiry, replaceValue } from './lifetime.js';
+import { noteOnExpiry } from './lifetime.js';
 import { readKey, setKey } from './requests.js';
 import { bestForm } from './values.js';
 
@@ -14,7 +14,6 @@ export class Editor {
   #onSet;
   #known = null; // the value when the editor opened, or when the user was asked to confirm
   #warned = null; // the text of which the user knows that it is not JSON
-  #mayDetach = false; // whether the user knows that the key may lose its session
 
   /**
    * @param node returns the node to send requests to
@@ -72,12 +71,6 @@ export class Editor {
         return;
       }
 
-      if (failure.code === detachesSession) {
-        this.#mayDetach = true;
-        this.#note(failure.message, 'Replace anyway', 'bad');
-        return;
-      }
-
       this.#note(failure.message, byId('editor-save').textContent);
     } finally {
       byId('editor-save').disabled = false;
@@ -88,13 +81,12 @@ export class Editor {
     const text = byId('editor-value').value;
     return present === null
       ? setKey(this.#node(), idOf(key), text, null)
-      : replaceValue(this.#node(), { key, id: idOf(key) }, text, present.revision, this.#mayDetach);
+      : setKey(this.#node(), idOf(key), text, present.revision, 'keep');
   }
 
-  /** Notes what the user has seen of the key. An earlier agreement was about another value. */
+  /** Notes what the user has seen of the key. */
   #know(value) {
     this.#known = value;
-    this.#mayDetach = false;
     setText(byId('editor-expiry'), noteOnExpiry(value));
   }
 

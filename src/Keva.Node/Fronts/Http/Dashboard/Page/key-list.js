@@ -128,7 +128,7 @@ export class KeyList {
     }
   }
 
-  /** Without the sizes, as from an older release, the list is still right. */
+  /** Without the sizes, the list is still right. */
   async #sumFolders() {
     const isKnown = this.#sums.prefix === this.#prefix;
     if ((isKnown && performance.now() < this.#sums.dueAt) || !this.#entries.some((entry) => entry.isFolder)) {

@@ -29,19 +29,13 @@ export async function listKeys(origin, prefix, after, limit, asFolders) {
     }
 
     // Skipping comes second, because it also leaves out the groups that have no majority but can answer a stale read.
-    return failure.code === 'unreachable' ? readFlatPage(origin, range) : readWithNode(`${url}&skip-unavailable=true`);
+    return readWithNode(`${url}&skip-unavailable=true`);
   }
 }
 
 async function readWithNode(url) {
   const response = await send(url);
   return { ...await response.json(), node: response.headers.get('Keva-Node') };
-}
-
-// A node of an older release shares only this list with another member's page. To the page, its other list looks unreachable.
-async function readFlatPage(origin, range) {
-  const page = await (await send(`${origin}/v1/dashboard/keys?${range}`)).json();
-  return { ...page, keys: page.keys.map((entry) => ({ ...entry, size: entry.bytes })), next: page.keys.at(-1)?.key };
 }
 
 /** The parts of the key tree that have a Raft group of their own. */
@@ -53,16 +47,6 @@ export async function listSpaces(origin) {
 /** Each node's share of the spread keys, and the move that is under way. */
 export async function readLayout(origin) {
   return (await send(`${origin}/v1/spread`)).json();
-}
-
-/** The cluster's command version, which tells what a write may ask for. */
-export async function readCommandVersion(origin) {
-  return (await (await send(`${origin}/v1/cluster`)).json()).command_version;
-}
-
-/** The first key that begins with this id, as a list shows it. That is the key itself, if it exists. */
-export async function readListed(origin, id) {
-  return (await (await send(`${origin}/v1/storage/keys?prefix=${id}&limit=1`)).json()).keys[0];
 }
 
 /** The name and the rights of the page's token, and the node that has answered. */
@@ -140,7 +124,7 @@ export async function deleteKey(origin, id, revision) {
  * watch.
  */
 export function onNextChange(origin, prefix, since, tell) {
-  const end = openStream(`${origin}/v1/storage/watch?prefix=${encodeURIComponent(prefix)}&since=${since}&groups=all`, () => {
+  const end = openStream(`${origin}/v1/storage/watch?prefix=${encodeURIComponent(prefix)}&since=${since}`, () => {
     end();
     tell();
   }, tell);
@@ -149,20 +133,10 @@ export function onNextChange(origin, prefix, since, tell) {
 
 async function change(url, options, revision) {
   const condition = revision === null ? { 'If-None-Match': '*' } : { 'If-Match': `"${revision}"` };
-  try {
-    await send(url, { ...options, headers: condition });
-  } catch (failure) {
-    if (failure.code !== 'upgrade_needed') {
-      throw failure;
-    }
-
-    // Some members do not support conditions yet. Write without one: the value was as expected a moment ago.
-    await send(url, options);
-  }
+  await send(url, { ...options, headers: condition });
 }
 
 async function read(origin, id, consistency) {
-  const askedAt = performance.now();
   const response = await send(`${urlOf(origin, id)}?consistency=${consistency}`);
   const ttlMs = response.headers.has('Keva-Ttl') ? Number(response.headers.get('Keva-Ttl')) * 1000 : null;
   return response.status === 204 ? null : {
@@ -171,7 +145,6 @@ async function read(origin, id, consistency) {
     consistency: response.headers.get('Keva-Consistency') ?? consistency,
     age: response.headers.get('Keva-Age'),
     endsAt: ttlMs === null ? null : Date.now() + ttlMs,
-    livesUntil: ttlMs === null ? null : askedAt + ttlMs - 1000, // the earliest possible end: the node rounds up to whole seconds
     node: response.headers.get('Keva-Node'),
   };
 }

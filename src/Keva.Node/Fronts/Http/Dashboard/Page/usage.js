@@ -161,7 +161,7 @@ async function drawFolders(origin) {
 
 /** @type {(what: string, names: string[]) => string} */
 function noteOnMissing(what, names) {
-  return names.length === 0 ? '' : `The ${what} of ${list(names.map(printable))} are not counted: no answer, or an older release.`;
+  return names.length === 0 ? '' : `The ${what} of ${list(names.map(printable))} are not counted: no answer.`;
 }
 
 /** @type {(id: string, rows: object[], note?: string) => void} */

@@ -4,8 +4,7 @@
 import { byId, element, keepChildren, setAttribute, setText } from './dom.js';
 import { entriesOf, printable } from './folders.js';
 import { bytes, timeOfDay } from './format.js';
-import { detachesSession, replaceValue } from './lifetime.js';
-import { readHistory, revertKey } from './requests.js';
+import { readHistory, revertKey, setKey } from './requests.js';
 import { rights } from './rights.js';
 import { storedBytes } from './values.js';
 import { clearDiff, showDiff } from './version-diff.js';
@@ -227,10 +226,9 @@ export class Versions {
   /**
    * The list moves whenever somebody writes, so a click may hit another row than the user has meant.
    * @param {Version} version
-   * @param {number} expected the key's revision as the user saw it
-   * @param {string} warning says that the key may lose its session; empty for none
    */
-  #askToRevert(version, expected = this.#current, warning = '') {
+  #askToRevert(version) {
+    const expected = this.#current;
     const present = this.#versions.find(({ revision }) => revision === expected);
     const deletes = version.change !== 'set';
     setText(byId('revert-title'), deletes ? `Delete the key, as at revision ${version.revision}?` : `Revert to revision ${version.revision}?`);
@@ -238,8 +236,7 @@ export class Versions {
     const effect = deletes ? `This deletes the key with its value of revision ${expected}` : `This replaces revision ${expected}`;
     const advice = deletes ? ' To get an earlier value back instead, cancel, and revert to the version that has that value.' : '';
     byId('revert-replaces').replaceChildren(effect, ...(present ? [', ', describe(present)] : []), `.${advice}`);
-    setText(byId('revert-warning'), warning);
-    this.#confirmed = () => this.#revert(version, version.revision, expected, warning !== '');
+    this.#confirmed = () => this.#revert(version, version.revision, expected);
     dialog().showModal();
     byId('revert-cancel').focus();
   }
@@ -248,23 +245,17 @@ export class Versions {
    * @param {Version} version names the key
    * @param {number | 'previous'} to
    * @param {number} expected the key's revision as the user saw it; 0 for a deleted key
-   * @param {boolean} mayDetach whether the user knows that the key may lose its session
    */
-  async #revert(version, to, expected, mayDetach = false) {
+  async #revert(version, to, expected) {
     try {
       const replacesValue = expected !== 0 && version.change === 'set';
       const result = replacesValue
-        ? await writeAgain(this.#origin(), version, expected, mayDetach)
+        ? await writeAgain(this.#origin(), version, expected)
         : await deleteOrBringBack(this.#origin(), version, to, expected);
       this.#followsNewest = true;
       setText(byId('revert-note'), `${entryOf(version).name} ${result}.`);
     } catch (failure) {
-      const { code, message } = /** @type {import('./requests.js').RequestFailed} */ (failure);
-      if (code === detachesSession) {
-        this.#askToRevert(version, expected, message);
-      } else {
-        setText(byId('revert-note'), message);
-      }
+      setText(byId('revert-note'), /** @type {Error} */ (failure).message);
     }
 
     this.refresh();
@@ -272,17 +263,17 @@ export class Versions {
 }
 
 /**
- * Writes the version's value as an edit does, so that the user is asked before a key loses its session.
- * @type {(origin: string, version: Version, expected: number, mayDetach: boolean) => Promise<string>}
+ * Writes the version's value as an edit does, so the key keeps its expiry and its session.
+ * @type {(origin: string, version: Version, expected: number) => Promise<string>}
  */
-async function writeAgain(origin, version, expected, mayDetach) {
+async function writeAgain(origin, version, expected) {
   const entry = entryOf(version);
   const [whole] = (await readHistory(origin, `key=${entry.id}&revision=${version.revision}`)).versions;
   if (whole === undefined || whole.too_large) {
     throw new Error(`The value of revision ${version.revision} is not kept; nothing was done.`);
   }
 
-  await replaceValue(origin, entry, storedBytes(whole), String(expected), mayDetach);
+  await setKey(origin, entry.id, storedBytes(whole), String(expected), 'keep');
   return `has the value of revision ${version.revision} again`;
 }
 

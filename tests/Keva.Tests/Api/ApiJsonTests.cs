@@ -48,20 +48,6 @@ public sealed class ApiJsonTests
     }
 
     [Fact]
-    public void The_health_of_a_space_is_unknown_if_an_older_node_omits_the_field()
-    {
-        var space = SpaceOf("""{"prefix":"cache/","leader":"a","keys":1,"bytes":2,"members":["a"]}""").ToPublic();
-
-        Assert.Null(space.Health.HasQuorum);
-        Assert.Empty(space.Health.Problems);
-        Assert.Empty(space.Removed);
-    }
-
-    [Fact]
-    public void UpgradeWaitsFor_is_empty_if_an_older_node_omits_the_field() =>
-        Assert.Empty(ClusterOf("""{"cluster":"demo","node":"a","term":1,"members":[]}""").ToPublic().UpgradeWaitsFor);
-
-    [Fact]
     public void A_cluster_response_without_members_throws_NoAnswer() =>
         Assert.Equal(KevaException.NoAnswer, Assert.Throws<KevaException>(() => ClusterOf("{}").ToPublic()).Code);
 

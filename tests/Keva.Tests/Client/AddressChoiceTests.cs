@@ -12,13 +12,10 @@ public sealed class AddressChoiceTests : IDisposable
     public void Dispose() => network.Dispose();
 
     [Theory]
-    [InlineData(false, false)]
-    [InlineData(false, true)]
-    [InlineData(true, false)]
-    [InlineData(true, true)]
-    public Task Another_cluster_at_the_address_of_a_member_gets_no_call(bool areOld, bool wasOurs) => Task.Run(async () =>
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Another_cluster_at_the_address_of_a_member_gets_no_call(bool wasOurs) => Task.Run(async () =>
     {
-        network.AreOld = areOld;
         await using var keva = network.CreateClient();
         await WriteAsync(keva);
         network.Clusters["given"] = null;
@@ -27,21 +24,16 @@ public sealed class AddressChoiceTests : IDisposable
             Assert.Equal("member", await WriteAsync(keva));
         }
 
-        // This handler reports no broken connection, so the latest proof of an old node lasts for its whole second.
         network.Clusters["member"] = "theirs";
-        network.Time.Advance(TimeSpan.FromSeconds(areOld ? 1 : 0));
         network.Served.Clear();
 
         Assert.Equal(KevaException.NoAnswer, (await Assert.ThrowsAsync<KevaException>(() => WriteAsync(keva))).Code);
         Assert.Empty(network.Served);
     });
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public Task After_a_restore_the_client_returns_to_its_given_address_and_shuns_the_old_cluster(bool areOld) => Task.Run(async () =>
+    [Fact]
+    public Task After_a_restore_the_client_returns_to_its_given_address_and_shuns_the_old_cluster() => Task.Run(async () =>
     {
-        network.AreOld = areOld;
         await using var keva = await FailOverAsync();
 
         network.Clusters["given"] = "restored";

@@ -37,17 +37,12 @@ internal sealed class BatchSite : DelegatingHandler, IAsyncDisposable
 
     public long CountedRequests => Gateway.Usage.Callers.All.Sum(caller => caller.Totals.Requests);
 
-    public static async Task<BatchSite> StartAsync(int commandVersion)
+    public static async Task<BatchSite> StartAsync()
     {
         var site = new BatchSite(await TestGateway.StartAsync());
-        site.SetCommandVersion(commandVersion);
-
-        // The answer tells the client the version.
         await site.Client.SetAsync("first", "1");
         return site;
     }
-
-    public void SetCommandVersion(int version) => Gateway.Service.View = Gateway.Service.View with { CommandVersion = version };
 
     /// <summary>Makes the calls while the client is occupied, so that they all wait for the same batch.</summary>
     public async Task<T> TogetherAsync<T>(Func<Task<T>> makeCalls)

@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Text;
 using Keva.Client;
+using Keva.Client.Requests.Writes;
 
 namespace Keva.Tests.Client;
 
@@ -28,7 +29,7 @@ public sealed class BatchedTransactionTests : IDisposable
     [InlineData(HttpStatusCode.NotFound, true)]
     [InlineData(HttpStatusCode.Forbidden, false)]
     [InlineData(HttpStatusCode.RequestEntityTooLarge, false)]
-    public async Task If_an_older_node_or_a_proxy_refuses_batches_the_calls_go_alone_to_the_same_node(HttpStatusCode status, bool isNode)
+    public async Task If_a_node_or_a_proxy_refuses_batches_the_calls_go_alone_to_the_same_node(HttpStatusCode status, bool isNode)
     {
         answerBatch = () => isNode ? FakeNodeHandler.Refusal(status, "not_found") : new HttpResponseMessage(status);
 
@@ -84,8 +85,13 @@ public sealed class BatchedTransactionTests : IDisposable
     private async Task<HttpResponseMessage> AnswerAsync(HttpRequestMessage request, CancellationToken cancellation)
     {
         await allWait.Task;
+        if (request.RequestUri!.AbsolutePath == EntrySender.Path)
+        {
+            return FakeNodeHandler.Refusal(HttpStatusCode.BadRequest, "bad_request");
+        }
+
         var body = request.Content is { } content ? await content.ReadAsStringAsync(cancellation) : "";
-        if (request.RequestUri!.AbsolutePath == "/v1/storage/batch")
+        if (request.RequestUri.AbsolutePath == "/v1/storage/batch")
         {
             batches.Enqueue(body);
             return answerBatch();

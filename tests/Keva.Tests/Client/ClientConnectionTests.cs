@@ -61,7 +61,7 @@ public sealed class ClientConnectionTests : IDisposable
         answer = head =>
         {
             paths.Add(head.Split(' ')[1]);
-            return paths.Count == 1 ? null : """{"cluster":"c","cluster_id":"theirs","term":1,"members":[]}""";
+            return paths.Count == 1 ? null : "theirs";
         };
 
         await Assert.ThrowsAsync<HttpRequestException>(() => AskAsync(connections, isBlocking, node, Read));
@@ -177,8 +177,9 @@ public sealed class ClientConnectionTests : IDisposable
                 }
 
                 var close = head.Contains("/close", StringComparison.Ordinal) ? "Connection: close\r\n" : "";
-                await stream.WriteAsync(
-                    Encoding.UTF8.GetBytes($"HTTP/1.1 200 OK\r\nKeva-Node: host1\r\n{close}Content-Length: {body.Length}\r\n\r\n{body}"));
+                var (status, cluster) = body == "theirs" ? ("421 Misdirected Request", "theirs") : ("200 OK", "ours");
+                var headers = $"Keva-Node: host1\r\nKeva-Cluster: {cluster}\r\n{close}Content-Length: {body.Length}";
+                await stream.WriteAsync(Encoding.UTF8.GetBytes($"HTTP/1.1 {status}\r\n{headers}\r\n\r\n{body}"));
             }
         }
         catch (Exception exception) when (exception is IOException or AuthenticationException)

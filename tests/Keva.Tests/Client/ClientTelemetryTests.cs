@@ -42,14 +42,12 @@ public sealed class ClientTelemetryTests
     }
 
     [Theory]
-    [InlineData("get", 15)]
-    [InlineData("set", 15)]
-    [InlineData("transact", 15)]
-    [InlineData("set", 16)]
-    [InlineData("transact", 16)]
-    public async Task Traced_calls_are_batched_and_each_span_links_to_the_request_that_the_node_sees(string operation, int version)
+    [InlineData("get")]
+    [InlineData("set")]
+    [InlineData("transact")]
+    public async Task Traced_calls_are_batched_and_each_span_links_to_the_request_that_the_node_sees(string operation)
     {
-        await using var site = await BatchSite.StartAsync(version);
+        await using var site = await BatchSite.StartAsync();
         using var mine = new RecordedTrace();
         Func<int, Task> call = operation switch
         {

@@ -10,13 +10,12 @@ namespace Keva.Tests.Client;
 public sealed class CountedCallTests
 {
     [Theory]
-    [InlineData("get", 15)]
-    [InlineData("set", 15)]
-    [InlineData("increment", 15)]
-    [InlineData("increment", 16)]
-    public async Task Each_call_of_a_batch_counts_as_a_request_of_its_caller(string kind, int version)
+    [InlineData("get")]
+    [InlineData("set")]
+    [InlineData("increment")]
+    public async Task Each_call_of_a_batch_counts_as_a_request_of_its_caller(string kind)
     {
-        await using var site = await BatchSite.StartAsync(version);
+        await using var site = await BatchSite.StartAsync();
         Func<int, Task> call = kind switch
         {
             "get" => number => site.Client.GetAsync($"{number}"),

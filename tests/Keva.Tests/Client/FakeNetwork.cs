@@ -18,9 +18,6 @@ internal sealed class FakeNetwork : HttpMessageHandler
     /// <summary>The addresses of every name; null to leave names to this handler.</summary>
     public string[]? Addresses { get; set; }
 
-    /// <summary>Whether the nodes neither name nor check their cluster, like those of 1.1.0.</summary>
-    public bool AreOld { get; set; }
-
     public ConcurrentQueue<HttpRequestMessage> Requests { get; } = new();
 
     /// <summary>The hosts that have served a call.</summary>
@@ -69,17 +66,13 @@ internal sealed class FakeNetwork : HttpMessageHandler
         var response = url.AbsolutePath switch
         {
             _ when id is null => throw new HttpRequestException(HttpRequestError.ConnectionError, "refused"),
-            _ when !AreOld && request.Headers.TryGetValues("Keva-Expected-Cluster", out var expected) && expected.Single() != id =>
+            _ when request.Headers.TryGetValues("Keva-Expected-Cluster", out var expected) && expected.Single() != id =>
                 FakeNodeHandler.Refusal(HttpStatusCode.MisdirectedRequest, "wrong_cluster"),
-            "/v1/cluster" => FakeNodeHandler.Json(JsonSerializer.Serialize(new { cluster = "c", cluster_id = id, term = 1, members })),
+            "/v1/cluster" => FakeNodeHandler.Json(JsonSerializer.Serialize(new { cluster_id = id, ready = true, members })),
             "/health/ready" => FakeNodeHandler.Json("{}"),
             _ => await ServeAsync(request, cancellationToken),
         };
-        if (!AreOld)
-        {
-            response.Headers.Add("Keva-Cluster", id);
-        }
-
+        response.Headers.Add("Keva-Cluster", id);
         return response;
     }
 

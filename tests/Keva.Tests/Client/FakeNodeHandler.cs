@@ -11,7 +11,7 @@ internal sealed class FakeNodeHandler(Func<HttpRequestMessage, CancellationToken
     public string Members { get; set; } = "[]";
 
     public static HttpResponseMessage Node(HttpContent content) =>
-        new() { Content = content, Headers = { { "Keva-Node", "host1" }, { "ETag", "\"7\"" } } };
+        new() { Content = content, Headers = { { "Keva-Node", "host1" }, { "ETag", "\"7\"" }, { "Keva-Command-Version", "16" } } };
 
     public static HttpResponseMessage Json(string json) => Node(new StringContent(json, Encoding.UTF8, "application/json"));
 
@@ -38,8 +38,16 @@ internal sealed class FakeNodeHandler(Func<HttpRequestMessage, CancellationToken
             },
             clock ?? TimeProvider.System);
 
-    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
-        request.RequestUri!.AbsolutePath == "/v1/cluster"
-            ? Task.FromResult(Json($$"""{"cluster":"c","cluster_id":"ours","node":"host1","term":1,"members":{{Members}}}"""))
-            : answer(request, cancellationToken);
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        var response = request.RequestUri!.AbsolutePath == "/v1/cluster"
+            ? Json($$"""{"cluster":"c","cluster_id":"ours","node":"host1","ready":true,"members":{{Members}}}""")
+            : await answer(request, cancellationToken);
+        if (response.Headers.Contains("Keva-Node") && !response.Headers.Contains("Keva-Cluster"))
+        {
+            response.Headers.Add("Keva-Cluster", "ours");
+        }
+
+        return response;
+    }
 }

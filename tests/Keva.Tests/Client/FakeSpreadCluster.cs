@@ -1,7 +1,10 @@
+using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Net;
+using System.Text;
 using System.Text.Json;
 using Keva.Client;
+using Keva.Client.Requests.Writes;
 using Keva.Client.Routing;
 
 namespace Keva.Tests.Client;
@@ -12,6 +15,8 @@ namespace Keva.Tests.Client;
 /// </summary>
 internal sealed class FakeSpreadCluster : HttpMessageHandler
 {
+    public const string LinesPath = "/v1/storage/batch";
+
     private static readonly string[] Names = ["door", "host0", "host1", "host2", "host3"];
 
     public ManualTime Time { get; } = new();
@@ -51,7 +56,7 @@ internal sealed class FakeSpreadCluster : HttpMessageHandler
     {
         var members = Names.Select(
             name => new { id = name, name, role = "voter", status = "up", http_address = $"{name}:3800", tls = "off" });
-        return FakeNodeHandler.Json(JsonSerializer.Serialize(new { cluster = "c", cluster_id = id, node, term = 1, members }));
+        return FakeNodeHandler.Json(JsonSerializer.Serialize(new { cluster = "c", cluster_id = id, node, ready = true, members }));
     }
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
@@ -64,6 +69,8 @@ internal sealed class FakeSpreadCluster : HttpMessageHandler
             "/v1/cluster" => Cluster(seen.Host),
             "/v1/spread" => Layout(),
             "/health/ready" => FakeNodeHandler.Json("{}"),
+            LinesPath => FakeNodeHandler.Json(string.Concat(seen.Keys.Select(
+                (_, index) => $$$"""{"index":{{{index}}},"status":200,"body":{"succeeded":true,"revision":7,"results":[]}}""" + "\n"))),
             _ => Answer(seen),
         };
         if (other is null || seen.Keys.Length > 0)
@@ -72,6 +79,14 @@ internal sealed class FakeSpreadCluster : HttpMessageHandler
         }
 
         return answer;
+    }
+
+    /// <summary>Says in <see cref="EntryFormat"/> that each set has succeeded at revision 7.</summary>
+    private static byte[] AnswerToSets(int count)
+    {
+        byte[] revision = [7, 0, 0, 0, 0, 0, 0, 0];
+        byte[] result = [.. revision, .. revision, 0, 0];
+        return [.. Enumerable.Repeat<byte>(1, count), .. Enumerable.Repeat(result, count).SelectMany(bytes => bytes)];
     }
 
     private HttpResponseMessage Layout()
@@ -86,15 +101,14 @@ internal sealed class FakeSpreadCluster : HttpMessageHandler
     private HttpResponseMessage Answer(RecordedRequest seen)
     {
         var groups = seen.Keys.Select(GroupOf).Distinct(StringComparer.Ordinal).ToArray();
-        var isBatchOfWrites = seen is { Keys.Length: > 1, Number: not null };
-        if (isBatchOfWrites && (groups.Length > 1 || (groups[0].StartsWith("part:", StringComparison.Ordinal) && !seen.IsBatch)))
+        if (seen.Path == EntrySender.Path && groups.Length > 1)
         {
             return FakeNodeHandler.Refusal(HttpStatusCode.BadRequest, "bad_request");
         }
 
         var results = string.Join(',', seen.Keys.Select(key => $$"""{"val":"{{key}}","revision":7}"""));
-        var answer = seen.Method == HttpMethod.Get
-            ? FakeNodeHandler.Node(new StringContent(seen.Keys[0]))
+        var answer = seen.Method == HttpMethod.Get ? FakeNodeHandler.Node(new StringContent(seen.Keys[0]))
+            : seen.Path == EntrySender.Path ? FakeNodeHandler.Node(new ByteArrayContent(AnswerToSets(seen.Keys.Length)))
             : FakeNodeHandler.Json($$"""{"succeeded":true,"revision":7,"results":[{{results}}]}""");
         answer.Headers.Add("Keva-Leader", Leaders[groups[0]]);
         if (groups[0].Length > 0)
@@ -106,7 +120,7 @@ internal sealed class FakeSpreadCluster : HttpMessageHandler
     }
 
     /// <summary>A request that has reached the network.</summary>
-    internal sealed record RecordedRequest(string Host, HttpMethod Method, string Path, string[] Keys, string[] Commands)
+    internal sealed record RecordedRequest(string Host, HttpMethod Method, string Path, string[] Keys)
     {
         public bool IsBatch { get; private init; }
 
@@ -119,16 +133,18 @@ internal sealed class FakeSpreadCluster : HttpMessageHandler
             const string KeyPath = "/v1/storage/key/";
             var path = request.RequestUri!.AbsolutePath;
             string[] keys = path.StartsWith(KeyPath, StringComparison.Ordinal) ? [Uri.UnescapeDataString(path[KeyPath.Length..])] : [];
-            string[] commands = [];
-            if (path == "/v1/storage/txn")
+            if (path is "/v1/storage/txn" or LinesPath)
             {
-                using var body = JsonDocument.Parse(await request.Content!.ReadAsStringAsync(cancellation));
-                var steps = body.RootElement.GetProperty("then").EnumerateArray().ToArray();
+                var lines = (await request.Content!.ReadAsStringAsync(cancellation)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+                var steps = lines.SelectMany(line => JsonElement.Parse(line).GetProperty("then").EnumerateArray());
                 keys = [.. steps.Select(step => step.GetProperty("key").GetString()!)];
-                commands = [.. steps.Select(step => step.GetProperty("cmd").GetString()!)];
+            }
+            else if (path == EntrySender.Path)
+            {
+                keys = KeysOfSets(await request.Content!.ReadAsByteArrayAsync(cancellation));
             }
 
-            return new RecordedRequest(request.RequestUri.Host, request.Method, path, keys, commands)
+            return new RecordedRequest(request.RequestUri.Host, request.Method, path, keys)
             {
                 IsBatch = Header("Keva-Batch") == "true",
                 Number = Header("Idempotency-Key"),
@@ -136,6 +152,29 @@ internal sealed class FakeSpreadCluster : HttpMessageHandler
             };
 
             string? Header(string name) => request.Headers.NonValidated.TryGetValues(name, out var value) ? value.ToString() : null;
+        }
+
+        /// <summary>Reads a body in <see cref="EntryFormat"/> whose calls are plain sets.</summary>
+        private static string[] KeysOfSets(ReadOnlySpan<byte> body)
+        {
+            const int SkipBits = 16;
+            const int BeforeKey = 3 + sizeof(long);
+            List<string> keys = [];
+            for (body = body[SkipBits..]; !body.IsEmpty; body = body[1..])
+            {
+                body = body[BeforeKey..];
+                keys.Add(Encoding.UTF8.GetString(TakeField(ref body)));
+                TakeField(ref body);
+            }
+
+            return [.. keys];
+        }
+
+        private static ReadOnlySpan<byte> TakeField(ref ReadOnlySpan<byte> rest)
+        {
+            var field = rest.Slice(sizeof(ushort), BinaryPrimitives.ReadUInt16LittleEndian(rest));
+            rest = rest[(sizeof(ushort) + field.Length)..];
+            return field;
         }
     }
 }

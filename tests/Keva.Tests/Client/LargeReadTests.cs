@@ -13,7 +13,7 @@ public sealed class LargeReadTests
     [InlineData(false)]
     public async Task The_client_stops_reading_a_large_answer_to_a_batch_and_reads_each_key_alone(bool hasLength)
     {
-        await using var site = await BatchSite.StartAsync(commandVersion: 15);
+        await using var site = await BatchSite.StartAsync();
         for (var number = 0; number < Keys; number++)
         {
             await site.Client.SetAsync($"{number}", new string((char)('A' + (number % 26)), ValueBytes));

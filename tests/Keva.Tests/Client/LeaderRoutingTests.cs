@@ -1,6 +1,7 @@
 using System.Net;
 using System.Threading.Channels;
 using Keva.Client;
+using Keva.Client.Requests.Writes;
 
 namespace Keva.Tests.Client;
 
@@ -45,42 +46,6 @@ public sealed class LeaderRoutingTests : IDisposable
         var batches = nodes.Calls.Where(call => call.Keys.Length > 1).Select(call => (nodes.GroupOf(call.Keys[0]), call.Number is null));
         Assert.Equal(2 * nodes.Leaders.Count, batches.Distinct().Count());
         Assert.Equal(1, nodes.Searches);
-    }
-
-    [Theory]
-    [InlineData(1)]
-    [InlineData(3)]
-    public async Task A_large_batch_defers_the_first_duplicate_key_and_sends_further_duplicates_separately(int repeats)
-    {
-        const int InFlight = 4;
-        await using var keva = await ConnectAsync();
-        var arrived = Channel.CreateUnbounded<(string[] Keys, TaskCompletionSource Answer)>();
-        nodes.Before = async (seen, cancellation) =>
-        {
-            var answer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            await arrived.Writer.WriteAsync((seen.Keys, answer), cancellation);
-            await answer.Task;
-            return null;
-        };
-        var keys = Enumerable.Range(0, InFlight + 20).Select(n => $"shop/{n}").Concat(Enumerable.Repeat("shop/9", repeats));
-        var calls = keys.Select(key => keva.SetAsync(key, "1")).ToList();
-        var first = await NextAsync(InFlight);
-
-        first[0].Answer.SetResult();
-        var second = await NextAsync(repeats);
-        calls.Add(keva.SetAsync("shop/late", "1"));
-
-        // After so large a batch, the next one waits for all running requests.
-        Assert.All(first.Skip(1).Concat(second), request => Assert.True(request.Answer.TrySetResult()));
-        var third = await NextAsync(1);
-
-        Assert.Equal(Enumerable.Repeat(1, repeats - 1).Append(20), second.Select(request => request.Keys.Length).Order());
-        Assert.Equal(["shop/9", "shop/late"], third[0].Keys);
-        third[0].Answer.SetResult();
-        await Task.WhenAll(calls).WaitAsync(Deadline);
-
-        Task<List<(string[] Keys, TaskCompletionSource Answer)>> NextAsync(int count) =>
-            arrived.Reader.ReadAllAsync().Take(count).ToListAsync().AsTask().WaitAsync(Deadline);
     }
 
     [Theory]
@@ -266,14 +231,15 @@ public sealed class LeaderRoutingTests : IDisposable
         await AtOnceAsync(key => keva.SetAsync(key, "1"));
         await keva.LatestDiscovery.WaitAsync(Deadline);
 
-        var singles = nodes.Calls.Where(call => call.Method == HttpMethod.Put).Select(call => call.Keys[0]);
-        Assert.Equal(Keys.Order(StringComparer.Ordinal), singles.Order(StringComparer.Ordinal), StringComparer.Ordinal);
-        Assert.Distinct(nodes.Calls.Select(call => call.Number), StringComparer.Ordinal);
+        var served = nodes.Calls.Where(call => call.Path != EntrySender.Path).SelectMany(call => call.Keys);
+        Assert.Equal(Keys.Order(StringComparer.Ordinal), served.Order(StringComparer.Ordinal), StringComparer.Ordinal);
+        Assert.Distinct(nodes.Calls.Select(call => call.Number).OfType<string>(), StringComparer.Ordinal);
         Assert.Equal(1, nodes.Searches);
 
         // The pause after a refusal does not hold for the new layout.
+        nodes.Requests.Clear();
         await AtOnceAsync(key => keva.SetAsync(key, "2"));
-        Assert.Contains(nodes.Calls, call => call.IsBatch);
+        Assert.Contains(nodes.Calls, call => call.Path == EntrySender.Path);
     }
 
     [Fact]
@@ -304,7 +270,7 @@ public sealed class LeaderRoutingTests : IDisposable
         Assert.Equal(7, await kept.WaitAsync(Deadline));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
         var retry = nodes.Calls.Single(call => call.Host == "door");
-        Assert.Equal([("get", "shop/a"), ("set", "shop/b")], retry.Commands.Zip(retry.Keys));
+        Assert.Equal(["shop/a", "shop/b"], retry.Keys);
         gate.SetResult();
         await Task.WhenAll(first).WaitAsync(Deadline);
     }

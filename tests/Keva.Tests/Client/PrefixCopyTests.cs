@@ -25,18 +25,6 @@ public sealed class PrefixCopyTests
     }
 
     [Fact]
-    public void Without_one_order_a_change_never_replaces_a_newer_listed_value()
-    {
-        copy.HasOneOrder = false;
-        copy.Add(Page(2, Key("a", "listed", 7)));
-        copy.Add(Page(9));
-
-        copy.Apply([Set("a", "older", 5), Delete("a", 6)], reached: null);
-
-        Assert.Equal("2: a=listed", Describe());
-    }
-
-    [Fact]
     public void The_limit_applies_to_whole_revisions_and_deleted_keys_free_their_bytes()
     {
         var large = new string('x', 600);

@@ -6,18 +6,17 @@ using Keva.Client.Requests.Writes;
 
 namespace Keva.Tests.Client;
 
-/// <summary>From command version 16 on, the writes of a batch share one log entry.</summary>
+/// <summary>The writes of a batch share one log entry.</summary>
 public sealed class SharedEntryTests
 {
     private const string Entry = "/v1/storage/writes";
     private const string Lines = "/v1/storage/batch";
-    private const string Sets = "/v1/storage/txn";
 
     [Fact]
     public async Task Each_kind_of_write_gets_the_same_result_in_an_entry_as_alone()
     {
-        await using var shared = await BatchSite.StartAsync(commandVersion: 16);
-        await using var alone = await BatchSite.StartAsync(commandVersion: 16);
+        await using var shared = await BatchSite.StartAsync();
+        await using var alone = await BatchSite.StartAsync();
         List<string> expected = [];
         foreach (var call in CallsOf(alone.Client))
         {
@@ -32,26 +31,9 @@ public sealed class SharedEntryTests
     }
 
     [Fact]
-    public async Task Below_version_16_the_client_sends_the_older_forms_until_an_answer_shows_the_upgrade()
-    {
-        await using var site = await BatchSite.StartAsync(commandVersion: 15);
-
-        await site.TogetherAsync(6, WriteAsync);
-        var before = PathsOf(site);
-        site.SetCommandVersion(16);
-        await site.Client.SetAsync("shows the upgrade", "1");
-        await site.TogetherAsync(6, WriteAsync);
-
-        Assert.Equal([Lines, Sets], before.Order(StringComparer.Ordinal));
-        Assert.Equal([Entry], PathsOf(site)[before.Length..].Distinct(StringComparer.Ordinal));
-
-        Task WriteAsync(int number) => number % 2 == 0 ? site.Client.SetAsync($"{number}", "1") : site.Client.IncrementAsync("count");
-    }
-
-    [Fact]
     public async Task A_call_that_the_store_refuses_gets_its_own_error_and_fails_no_other()
     {
-        await using var site = await BatchSite.StartAsync(commandVersion: 16);
+        await using var site = await BatchSite.StartAsync();
         await site.Client.SetAsync("text", "a");
 
         var errors = await site.TogetherAsync(() => Task.WhenAll(
@@ -65,7 +47,7 @@ public sealed class SharedEntryTests
     [Fact]
     public async Task A_set_that_is_refused_for_its_key_gets_the_error_of_a_plain_request()
     {
-        await using var site = await BatchSite.StartAsync(commandVersion: 16);
+        await using var site = await BatchSite.StartAsync();
         site.OnBatch = send =>
             site.Batches.Count == 1 ? Task.FromResult(FakeNodeHandler.Refusal(HttpStatusCode.BadRequest, "bad_request")) : send();
         var tooLong = new string('k', 5000);
@@ -81,7 +63,7 @@ public sealed class SharedEntryTests
     [Fact]
     public async Task A_transaction_whose_values_do_not_fit_into_the_answer_runs_once_outside_of_the_entry()
     {
-        await using var site = await BatchSite.StartAsync(commandVersion: 16);
+        await using var site = await BatchSite.StartAsync();
         await site.Client.SetAsync("large", new byte[20_000]);
         var transaction = new KevaTransaction { Then = [KevaCommand.Increment("count"), KevaCommand.Get("large")] };
 
@@ -100,7 +82,7 @@ public sealed class SharedEntryTests
     [InlineData(HttpStatusCode.NotImplemented, "upgrade_needed")]
     public async Task After_a_lasting_refusal_each_call_goes_as_a_transaction_of_its_own(HttpStatusCode status, string code)
     {
-        await using var site = await BatchSite.StartAsync(commandVersion: 16);
+        await using var site = await BatchSite.StartAsync();
         site.OnBatch = send => site.Batches.Count == 1 ? Task.FromResult(FakeNodeHandler.Refusal(status, code)) : send();
 
         Assert.Equal("1 2 3", await CountTogetherAsync(site));
@@ -116,7 +98,7 @@ public sealed class SharedEntryTests
     [InlineData(HttpStatusCode.ServiceUnavailable, "not_ready", false)]
     public async Task After_a_passing_refusal_the_client_asks_whether_the_batch_has_run(HttpStatusCode status, string code, bool hasRun)
     {
-        await using var site = await BatchSite.StartAsync(commandVersion: 16);
+        await using var site = await BatchSite.StartAsync();
         site.OnBatch = async send =>
         {
             if (site.Batches.Count > 1)
@@ -137,7 +119,7 @@ public sealed class SharedEntryTests
     [InlineData(false)]
     public async Task After_a_lost_answer_and_a_refusal_each_call_happens_once(bool hasFirstAttemptRun)
     {
-        await using var site = await BatchSite.StartAsync(commandVersion: 16);
+        await using var site = await BatchSite.StartAsync();
         site.OnBatch = async send => site.Batches.Count switch
         {
             1 => await LoseAsync(hasFirstAttemptRun ? send : null),
@@ -155,7 +137,7 @@ public sealed class SharedEntryTests
     [InlineData(false, 110)]
     public async Task A_retry_skips_a_cancelled_call_and_the_others_happen_once(bool hasFirstAttemptRun, long total)
     {
-        await using var site = await BatchSite.StartAsync(commandVersion: 16);
+        await using var site = await BatchSite.StartAsync();
         using var cancel = new CancellationTokenSource();
         site.OnBatch = async send =>
         {
@@ -179,7 +161,7 @@ public sealed class SharedEntryTests
     [Fact]
     public async Task A_settled_batch_can_no_longer_run_and_settling_sends_no_values()
     {
-        await using var site = await BatchSite.StartAsync(commandVersion: 16);
+        await using var site = await BatchSite.StartAsync();
         HttpRequestMessage? late = null;
         site.OnBatch = async _ =>
         {

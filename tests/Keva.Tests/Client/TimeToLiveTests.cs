@@ -1,34 +1,23 @@
 using System.Net;
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using Keva.Client;
 using Keva.Client.Requests.Writes;
 using Keva.Testing;
 
 namespace Keva.Tests.Client;
 
-/// <summary>What reads say about a key's time to live, and how updates keep it, on real nodes with and without an upgrade.</summary>
-public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture<TimeToLiveTests.Nodes>
+/// <summary>What reads say about a key's time to live, and how updates keep it, on a real node.</summary>
+public sealed class TimeToLiveTests(TimeToLiveTests.Server server) : IClassFixture<TimeToLiveTests.Server>
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
     private readonly string key = Guid.NewGuid().ToString();
 
-    public enum Age
+    [Fact]
+    public async Task Single_reads_batched_reads_and_lists_tell_the_time_to_live_in_whole_seconds()
     {
-        Upgraded,
-        WithVersions,
-        NotUpgraded,
-        OlderRelease,
-    }
-
-    [Theory]
-    [InlineData(Age.Upgraded)]
-    [InlineData(Age.NotUpgraded)]
-    public async Task Single_reads_batched_reads_and_lists_tell_the_time_to_live_in_whole_seconds(Age age)
-    {
-        using var keva = nodes.ClientFor(age);
+        using var keva = server.CreateClient();
         string[] keys = [key + "/permanent", key + "/timed"];
         await keva.SetAsync(keys[0], "1");
         await keva.SetAsync(keys[1], "1", Hour);
@@ -48,24 +37,40 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
     }
 
     [Fact]
-    public async Task The_time_to_live_is_unknown_in_a_write_in_a_mirror_and_in_an_older_nodes_transaction()
+    public async Task The_time_to_live_is_unknown_in_a_write_and_in_a_mirror()
     {
-        using var keva = nodes.ClientFor(Age.OlderRelease);
+        using var keva = server.CreateClient();
         await keva.SetAsync(key, "1", Hour);
         await using var mirror = await keva.MirrorAsync(key);
         var guarded = new KevaTransaction { If = [KevaCondition.Exists(key)], Then = [KevaCommand.Get(key)] };
 
         var written = await keva.TransactAsync(guarded);
-        KevaEntry?[] entries = [mirror.Snapshot.Get(key), .. written.Results, .. await keva.GetManyAsync([key])];
+        KevaEntry?[] entries = [mirror.Snapshot.Get(key), .. written.Results];
 
         Assert.All(entries, entry => Assert.False(entry!.IsTimeToLiveKnown));
         Assert.NotNull((await keva.GetAsync(key))!.TimeToLive);
     }
 
+    [Theory]
+    [InlineData("15")]
+    [InlineData(null)]
+    public async Task Below_command_version_16_an_update_is_refused_and_reads_still_tell_the_time_to_live(string? version)
+    {
+        using var handler = new OtherVersion(version);
+        using var keva = new KevaClient(new KevaClientOptions { Addresses = server.Address, Handler = handler });
+        var revision = await keva.SetJsonAsync(key, 1, Hour);
+
+        var refusal = await Assert.ThrowsAsync<KevaException>(() => keva.UpdateJsonAsync<int>(key, count => count + 1));
+        var entries = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => keva.GetAsync(key)));
+
+        Assert.Equal("upgrade_needed", refusal.Code);
+        Assert.All(entries, entry => Assert.True(entry!.Revision == revision && entry.TimeToLive is not null));
+    }
+
     [Fact]
     public async Task The_time_to_live_changes_neither_the_equality_nor_the_JSON_of_an_entry()
     {
-        using var keva = nodes.ClientFor(Age.Upgraded);
+        using var keva = server.CreateClient();
         var expected = new KevaEntry<int>(key, 7, await keva.SetJsonAsync(key, 7, Hour));
 
         var entry = await keva.GetJsonAsync<int>(key);
@@ -78,7 +83,7 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
     [Fact]
     public async Task Every_kind_of_set_can_keep_the_time_to_live_also_in_a_burst()
     {
-        using var keva = nodes.ClientFor(Age.Upgraded);
+        using var keva = server.CreateClient();
         var keep = KevaClient.KeepTimeToLive;
 
         await Task.WhenAll(Enumerable.Range(0, 60).Select(async i =>
@@ -95,14 +100,10 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => keva.IncrementAsync(key, ttl: keep));
     }
 
-    [Theory]
-    [InlineData(Age.Upgraded)]
-    [InlineData(Age.NotUpgraded)]
-    [InlineData(Age.OlderRelease)]
-    public async Task Concurrent_updates_are_all_counted_keep_the_expiry_and_raise_no_command_version(Age age)
+    [Fact]
+    public async Task Concurrent_updates_are_all_counted_and_keep_the_expiry()
     {
-        using var keva = nodes.ClientFor(age);
-        var version = await nodes.CommandVersionAsync(age);
+        using var keva = server.CreateClient();
         await keva.SetJsonAsync(key, 0, Hour);
 
         var written = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => keva.UpdateJsonAsync<int>(key, count => count + 1)));
@@ -112,16 +113,12 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
         Assert.Equal(Enumerable.Range(1, 20), written.OrderBy(entry => entry.Revision).Select(entry => entry.Value));
         Assert.InRange((await keva.GetAsync(key))!.TimeToLive!.Value, Hour / 2, Hour + TimeSpan.FromMinutes(1));
         Assert.True(await keva.GetAsync(key + "/new") is { Text: """["tea","milk"]""", TimeToLive: null });
-        Assert.Equal(version, await nodes.CommandVersionAsync(age));
     }
 
-    [Theory]
-    [InlineData(Age.Upgraded)]
-    [InlineData(Age.NotUpgraded)]
-    [InlineData(Age.OlderRelease)]
-    public async Task A_key_expires_although_it_is_updated_without_a_pause(Age age)
+    [Fact]
+    public async Task A_key_expires_although_it_is_updated_without_a_pause()
     {
-        using var keva = nodes.ClientFor(age);
+        using var keva = server.CreateClient();
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         await keva.SetJsonAsync(key, "first", TimeSpan.FromMilliseconds(300));
 
@@ -135,12 +132,10 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
         Assert.Null(await keva.GetAsync(key));
     }
 
-    [Theory]
-    [InlineData(Age.Upgraded)]
-    [InlineData(Age.NotUpgraded)]
-    public async Task An_update_does_not_make_a_key_permanent_that_ends_meanwhile(Age age)
+    [Fact]
+    public async Task An_update_does_not_make_a_key_permanent_that_ends_meanwhile()
     {
-        using var keva = nodes.ClientFor(age);
+        using var keva = server.CreateClient();
         await keva.SetJsonAsync(key, 1, Hour);
 
         var refusal = await Assert.ThrowsAsync<KevaException>(() => keva.UpdateJsonAsync<int>(key, count => AddAfterDeletion(keva, count)));
@@ -152,7 +147,7 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
     [Fact]
     public async Task An_update_does_not_make_a_key_permanent_that_leaves_its_session_meanwhile()
     {
-        using var keva = nodes.ClientFor(Age.Upgraded);
+        using var keva = server.CreateClient();
         await using var session = await keva.OpenSessionAsync(Hour);
         await session.SetAsync(key, "1");
 
@@ -165,7 +160,7 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
     [Fact]
     public async Task An_update_creates_a_key_again_that_was_permanent()
     {
-        using var keva = nodes.ClientFor(Age.Upgraded);
+        using var keva = server.CreateClient();
         await keva.SetJsonAsync(key, 5);
 
         Assert.Equal(1, (await keva.UpdateJsonAsync<int>(key, count => AddAfterDeletion(keva, count))).Value);
@@ -174,7 +169,7 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
     [Fact]
     public async Task An_update_gives_its_time_to_live_only_to_a_key_that_it_creates()
     {
-        using var keva = nodes.ClientFor(Age.Upgraded);
+        using var keva = server.CreateClient();
         await keva.SetJsonAsync(key, 5, 100 * Hour);
 
         await keva.UpdateJsonAsync<int>(key, count => AddAfterDeletion(keva, count), Hour);
@@ -188,7 +183,7 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
     [Fact]
     public async Task An_update_that_returns_null_writes_nothing_and_returns_the_present_entry()
     {
-        using var keva = nodes.ClientFor(Age.Upgraded);
+        using var keva = server.CreateClient();
 
         var missing = await keva.UpdateJsonAsync<int?>(key, _ => null);
         var revision = await keva.TrySetJsonAsync(key, 7, ifRevision: 0);
@@ -202,9 +197,8 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
     [Fact]
     public async Task No_set_that_keeps_the_time_to_live_creates_a_key_also_in_a_burst()
     {
-        using var keva = nodes.ClientFor(Age.Upgraded);
+        using var keva = server.CreateClient();
         var keep = KevaClient.KeepTimeToLive;
-        await keva.SetAsync("shows the command version", "1");
         Func<string, Task>[] sets =
         [
             own => keva.SetAsync(own, "1", keep),
@@ -224,7 +218,7 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
     [Fact]
     public async Task A_batch_does_not_run_a_set_that_could_create_its_key_with_a_kept_time_to_live()
     {
-        using var keva = nodes.ClientFor(Age.Upgraded);
+        using var keva = server.CreateClient();
         await keva.SetAsync(key, "1", Hour);
         List<KevaTransaction> calls =
         [
@@ -234,7 +228,7 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
         using var http = new HttpClient { DefaultRequestHeaders = { { "Idempotency-Key", key } } };
         using var body = new ByteArrayContent(EntryFormat.Write(calls));
 
-        using var response = await http.PostAsync(new Uri(nodes.NodeFor(Age.Upgraded).Address + EntrySender.Path), body);
+        using var response = await http.PostAsync(new Uri(server.Address + EntrySender.Path), body);
 
         Assert.True(EntryFormat.ReadAnswer(await response.Content.ReadAsByteArrayAsync(), calls) is [null, { Succeeded: true }]);
         Assert.Equal(key, Assert.Single(await keva.ListAsync(key).ToListAsync()).Key);
@@ -247,7 +241,7 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
     public async Task Over_HTTP_a_set_that_keeps_the_time_to_live_needs_its_key_and_a_retry_gets_the_first_answer(
         string method, string path, string body)
     {
-        using var keva = nodes.ClientFor(Age.Upgraded);
+        using var keva = server.CreateClient();
         Assert.Equal(HttpStatusCode.NotFound, await SendAsync("first"));
         Assert.Null(await keva.GetAsync(key));
 
@@ -260,8 +254,7 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
         Assert.Equal(HttpStatusCode.OK, await SendAsync("second"));
         Assert.Null(await keva.GetAsync(key));
 
-        Task<HttpStatusCode> SendAsync(string attempt) => nodes.SendAsync(
-            Age.Upgraded,
+        Task<HttpStatusCode> SendAsync(string attempt) => server.SendAsync(
             new HttpMethod(method),
             path.Replace("KEY", key, StringComparison.Ordinal),
             body.Replace("KEY", key, StringComparison.Ordinal),
@@ -269,21 +262,18 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
     }
 
     [Theory]
-    [InlineData(Age.Upgraded, false)]
-    [InlineData(Age.Upgraded, true)]
-    [InlineData(Age.WithVersions, false)]
-    [InlineData(Age.WithVersions, true)]
-    public async Task A_revert_keeps_the_expiry_and_raises_no_command_version(Age age, bool isOverHttp)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_revert_keeps_the_expiry(bool isOverHttp)
     {
-        using var keva = nodes.ClientFor(age);
-        var version = await nodes.CommandVersionAsync(age);
+        using var keva = server.CreateClient();
         await keva.Operations.KeepVersionsAsync(key, maxBytes: 64 << 10);
         await keva.SetAsync(key, "good");
         await keva.SetAsync(key, "broken", Hour);
 
         if (isOverHttp)
         {
-            Assert.Equal(HttpStatusCode.OK, await nodes.SendAsync(age, HttpMethod.Post, $"/v1/storage/revert?key={key}"));
+            Assert.Equal(HttpStatusCode.OK, await server.SendAsync(HttpMethod.Post, $"/v1/storage/revert?key={key}"));
         }
         else
         {
@@ -293,45 +283,41 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
         var entry = await keva.GetAsync(key);
         Assert.Equal("good", entry!.Text);
         Assert.InRange(entry.TimeToLive!.Value, Hour / 2, Hour + TimeSpan.FromMinutes(1));
-        Assert.Equal(version, await nodes.CommandVersionAsync(age));
     }
 
     [Fact]
     public async Task A_revert_brings_an_expired_key_back_only_if_it_names_the_version()
     {
-        using var keva = nodes.ClientFor(Age.Upgraded);
+        using var keva = server.CreateClient();
         await keva.Operations.KeepVersionsAsync(key, maxBytes: 64 << 10);
         var revision = await keva.SetAsync(key, "ann", TimeSpan.FromMilliseconds(1));
         Assert.True(await keva.WaitForChangeAsync(key, revision, TimeSpan.FromMinutes(1)));
 
         Assert.Equal("bad_request", (await Assert.ThrowsAsync<KevaException>(() => keva.TryRevertAsync(key))).Code);
-        Assert.Equal(HttpStatusCode.BadRequest, await nodes.SendAsync(Age.Upgraded, HttpMethod.Post, $"/v1/storage/revert?key={key}"));
+        Assert.Equal(HttpStatusCode.BadRequest, await server.SendAsync(HttpMethod.Post, $"/v1/storage/revert?key={key}"));
         Assert.Null(await keva.GetAsync(key));
 
         Assert.NotNull(await keva.TryRevertAsync(key, revision));
     }
 
-    [Theory]
-    [InlineData(Age.Upgraded)]
-    [InlineData(Age.NotUpgraded)]
-    [InlineData(Age.OlderRelease)]
-    public async Task An_update_keeps_a_key_in_its_session_or_is_refused(Age age)
+    [Fact]
+    public async Task An_update_keeps_a_key_in_its_session()
     {
-        using var keva = nodes.ClientFor(age);
+        using var keva = server.CreateClient();
         await using var session = await keva.OpenSessionAsync(Hour);
         await session.SetAsync(key, "1");
 
-        var error = await Record.ExceptionAsync(() => keva.UpdateJsonAsync<int>(key, count => count + 1));
+        await keva.UpdateJsonAsync<int>(key, count => count + 1);
 
         var listed = Assert.Single((await keva.ListPageAsync(new KevaRange { Prefix = key })).Keys);
         Assert.True(listed.IsOfSession);
-        Assert.Equal(age == Age.Upgraded ? (2, null) : (1, "upgrade_needed"), (listed.Version, (error as KevaException)?.Code));
+        Assert.Equal(2, listed.Version);
     }
 
     [Fact]
     public async Task An_update_keeps_an_expiry_that_the_key_gets_meanwhile()
     {
-        using var keva = nodes.ClientFor(Age.Upgraded);
+        using var keva = server.CreateClient();
         await keva.SetJsonAsync(key, 1);
 
         await keva.OnCallingThread().UpdateJsonAsync<int>(key, count =>
@@ -350,43 +336,22 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
         return count + 1;
     }
 
-    public sealed class Nodes : IAsyncLifetime
+    public sealed class Server : IAsyncLifetime
     {
-        private KevaTestNode upgraded = null!;
-        private KevaTestNode withVersions = null!;
-        private KevaTestNode notUpgraded = null!;
-        private OlderAnswers older = null!;
+        private KevaTestNode node = null!;
 
-        public async ValueTask InitializeAsync()
-        {
-            older = new OlderAnswers();
-            upgraded = await KevaTestNode.StartAsync();
-            withVersions = await KevaTestNode.StartAsync(["cluster.command-version=15"]);
-            notUpgraded = await KevaTestNode.StartAsync(["cluster.command-version=6"]);
-        }
+        internal string Address => node.Address;
 
-        public async ValueTask DisposeAsync()
-        {
-            older.Dispose();
-            await upgraded.DisposeAsync();
-            await withVersions.DisposeAsync();
-            await notUpgraded.DisposeAsync();
-        }
+        public async ValueTask InitializeAsync() => node = await KevaTestNode.StartAsync();
 
-        internal KevaClient ClientFor(Age age) =>
-            new(new KevaClientOptions { Addresses = NodeFor(age).Address, Handler = age == Age.OlderRelease ? older : null });
+        public ValueTask DisposeAsync() => node.DisposeAsync();
 
-        internal async Task<int> CommandVersionAsync(Age age)
+        internal KevaClient CreateClient() => new(Address);
+
+        internal async Task<HttpStatusCode> SendAsync(HttpMethod method, string path, string body = "", string? idempotencyKey = null)
         {
             using var http = new HttpClient();
-            return (int)JsonNode.Parse(await http.GetStringAsync(new Uri($"{NodeFor(age).Address}/v1/cluster")))!["command_version"]!;
-        }
-
-        internal async Task<HttpStatusCode> SendAsync(
-            Age age, HttpMethod method, string path, string body = "", string? idempotencyKey = null)
-        {
-            using var http = new HttpClient();
-            using var request = new HttpRequestMessage(method, NodeFor(age).Address + path);
+            using var request = new HttpRequestMessage(method, Address + path);
             request.Content = new StringContent(body, Encoding.UTF8, "application/json");
             if (idempotencyKey is not null)
             {
@@ -396,32 +361,17 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Nodes nodes) : IClassFixture
             using var response = await http.SendAsync(request);
             return response.StatusCode;
         }
-
-        internal KevaTestNode NodeFor(Age age) => age switch
-        {
-            Age.Upgraded => upgraded,
-            Age.WithVersions => withVersions,
-            _ => notUpgraded,
-        };
     }
 
-    /// <summary>Removes from a node's answers what release 1.2.0 does not send.</summary>
-    private sealed class OlderAnswers() : DelegatingHandler(new SocketsHttpHandler())
+    /// <summary>Makes the node's answers name another command version, or none.</summary>
+    private sealed class OtherVersion(string? version) : DelegatingHandler(new SocketsHttpHandler())
     {
         protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
             var response = await base.SendAsync(request, cancellationToken);
-            response.Headers.Remove("Keva-Command-Version");
-            if (response.IsSuccessStatusCode && request.RequestUri!.AbsolutePath == "/v1/storage/txn")
+            if (response.Headers.Remove("Keva-Command-Version") && version is not null)
             {
-                var answer = JsonNode.Parse(await response.Content.ReadAsStringAsync(cancellationToken))!;
-                foreach (var result in answer["results"]!.AsArray())
-                {
-                    result!.AsObject().Remove("ttl_ms");
-                    result.AsObject().Remove("session");
-                }
-
-                response.Content = new StringContent(answer.ToJsonString());
+                response.Headers.Add("Keva-Command-Version", version);
             }
 
             return response;

@@ -52,19 +52,14 @@ public sealed class FullStoreHealthTests
     }
 
     [Theory]
-    [InlineData("voter", "serves", 995, "{}", true)]
-    [InlineData("voter", "silent", 995, "{}", false)]
-    [InlineData("learner", "serves", 995, "{}", false)]
-    [InlineData("learner", "serves", 995, """{"spaces":{"parts":3}}""", true)]
-    [InlineData("voter", "disk_full", 0, """{"has_quorum":true}""", false)]
-    [InlineData("voter", "disk_full", 0, """{"has_quorum":false}""", true)]
-    [InlineData("learner", "disk_full", 0, """{"spaces":{"without_quorum":1}}""", true)]
-    public void The_members_show_full_disks_and_the_full_store_of_an_older_release(
-        string role, string standing, long used, string health, bool isFull)
+    [InlineData("""{"has_quorum":true}""", false)]
+    [InlineData("""{"has_quorum":false}""", true)]
+    [InlineData("""{"spaces":{"without_quorum":1}}""", true)]
+    public void A_full_disk_counts_only_if_a_group_lacks_its_quorum(string health, bool isFull)
     {
-        var member = ClusterEndpoint.ToModel(Views.Leaderless.Members[0]) with { Role = role, Standing = standing, MaxBytes = 1000 };
-        var cluster = KevaJson.Read(Encoding.UTF8.GetBytes($$"""{"members":[],"health":{{health}}}"""), ApiJson.Default.ClusterModel);
+        var member = ClusterEndpoint.ToModel(Views.Leaderless.Members[0]) with { Standing = "disk_full" };
+        var cluster = KevaJson.Read(Encoding.UTF8.GetBytes($$"""{"full_voters":[],"health":{{health}}}"""), ApiJson.Default.ClusterModel);
 
-        Assert.Equal(isFull, FullStore.Describe(cluster with { Members = [member with { UsedBytes = used }] }) is not null);
+        Assert.Equal(isFull, FullStore.Describe(cluster with { Members = [member] }) is not null);
     }
 }

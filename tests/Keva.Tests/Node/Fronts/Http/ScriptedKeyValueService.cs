@@ -234,7 +234,10 @@ internal static class Views
         IsReady: true,
         NotReadyReason: null,
         IsStopping: false,
-        Members: [Member(1, leader, leaderHttpAddress), Member(2, leader, leaderHttpAddress), Member(3, leader, leaderHttpAddress)]);
+        Members: [Member(1, leader, leaderHttpAddress), Member(2, leader, leaderHttpAddress), Member(3, leader, leaderHttpAddress)])
+    {
+        CommandVersion = CommandVersions.Latest,
+    };
 
     public static ClusterView Leaderless { get; } = Leading("nobody") with { Leader = NodeId.None };
 

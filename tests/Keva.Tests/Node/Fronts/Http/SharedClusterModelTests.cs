@@ -47,6 +47,6 @@ public sealed class SharedClusterModelTests
     private ClusterModel Describe(ClusterView next)
     {
         described.Add(next);
-        return new ClusterModel(next.ClusterName, null, 0, 0, null, null, null, null, null, null, null, Members: [], Health: null);
+        return new ClusterModel(next.ClusterName, null, 0, 0, 0, null, null, false, null, 16, [], Members: [], Health: null!, "", []);
     }
 }

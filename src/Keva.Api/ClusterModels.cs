@@ -4,27 +4,26 @@ namespace Keva.Api;
 
 /// <summary>The answer to <c>GET /v1/cluster</c>: the cluster as one node sees it.</summary>
 /// <param name="Node">The name of the answering node.</param>
-/// <param name="UpgradeWaitsFor">The members that hold back a higher command version; null if the node has an older release.</param>
-/// <param name="Health">Null if the node has an older release.</param>
-/// <param name="NodeId">The id in the answering node's working directory; null if the node has an older release.</param>
-/// <param name="FullVoters">The voters of any group that have reached their limit on data; null if the node has an older release.</param>
+/// <param name="UpgradeWaitsFor">The members that hold back a higher command version.</param>
+/// <param name="NodeId">The id in the answering node's working directory.</param>
+/// <param name="FullVoters">The voters of any group that have reached their limit on data.</param>
 /// <param name="FullQuotas">The prefixes that have reached their quota on the answering node; null if there are none.</param>
 internal sealed record ClusterModel(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Cluster,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Leader,
     long Term,
     long CommitIndex,
-    long? AppliedIndex,
+    long AppliedIndex,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? ClusterId,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Node,
-    bool? Ready,
+    bool Ready,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? NotReadyReason,
-    int? CommandVersion,
-    IReadOnlyList<string>? UpgradeWaitsFor,
+    int CommandVersion,
+    IReadOnlyList<string> UpgradeWaitsFor,
     IReadOnlyList<ClusterMemberModel> Members,
-    HealthModel? Health,
-    string? NodeId = null,
-    IReadOnlyList<string>? FullVoters = null,
+    HealthModel Health,
+    string NodeId,
+    IReadOnlyList<string> FullVoters,
     IReadOnlyList<string>? FullQuotas = null)
 {
     /// <summary>How much of each member's used bytes is reserved for versions of keys; null if nothing is.</summary>
@@ -33,15 +32,14 @@ internal sealed record ClusterModel(
     public ClusterMemberModel? Find(string? name) => Members.FirstOrDefault(member => member.Name == name);
 
     /// <summary>Whether the answering node has the member's name, but not its data.</summary>
-    public bool HasLostDirectoryOf(ClusterMemberModel member) =>
-        Node == member.Name && (NodeId ?? Find(Node)?.Id) is { } id && id != member.Id;
+    public bool HasLostDirectoryOf(ClusterMemberModel member) => Node == member.Name && NodeId != member.Id;
 }
 
 /// <summary>The answer to <c>GET /v1/cluster/ids</c>.</summary>
 /// <param name="FormerIds">The ids that the cluster had before its repairs, oldest first.</param>
 internal sealed record ClusterIdsModel(string ClusterId, IReadOnlyList<string> FormerIds);
 
-/// <summary>A member of the cluster. A value is null if the answering node does not know it, or has an older release.</summary>
+/// <summary>A member of the cluster. A value is null if the answering node does not know it.</summary>
 /// <param name="Akka">The member's status in Akka.Cluster; null if the member is not part of the Akka cluster.</param>
 /// <param name="Tls">The member's TLS mode: off, accept, send or required.</param>
 /// <param name="Standing">Says that the member serves requests, or gives the reason why it does not, such as <c>disk_full</c>.</param>

@@ -3,10 +3,10 @@ namespace Keva.Api;
 /// <summary>Tells apart errors that share a code.</summary>
 internal static class ErrorReasons
 {
-    /// <summary>An operator has revoked the session. Clients up to 1.1 search the answer to a renewal for "revoked".</summary>
+    /// <summary>An operator has revoked the session.</summary>
     public const string Revoked = "revoked";
 
-    /// <summary>No single Raft group has all keys. Clients up to 1.1 search the message for "are not together".</summary>
+    /// <summary>No single Raft group has all keys.</summary>
     public const string NotTogether = "not_together";
 
     /// <summary>The node gets more writes than it can pass through the log. No other form of the request would do better.</summary>

@@ -8,10 +8,10 @@ namespace Keva.Api;
 /// <param name="HasQuorum">Null if the answering node does not know.</param>
 /// <param name="MayStop">The members that can be stopped, one at a time, without interrupting writes.</param>
 /// <param name="BrokenLinks">Pairs of members that cannot reach each other.</param>
-/// <param name="Spaces">Null for a space, for a cluster without spaces, and if the node has an older release.</param>
+/// <param name="Spaces">Null for a space, and for a cluster without spaces.</param>
 /// <param name="CertificateUnusable">True if the answering node has an unusable certificate; otherwise null.</param>
 /// <param name="ToDoKinds">For each item of <paramref name="ToDo"/>: step, warning or remark. Null for a space.</param>
-/// <param name="Advice"><paramref name="ToDo"/> as single sentences. Null for a space, and if the node has an older release.</param>
+/// <param name="Advice"><paramref name="ToDo"/> as single sentences. Null for a space.</param>
 internal sealed record HealthModel(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? JudgedBy,
     int Voters,
@@ -44,8 +44,8 @@ internal sealed record WarningsModel(string Node, IReadOnlyList<WarningModel> Wa
 /// <param name="AgeSeconds">The age of that backup.</param>
 /// <param name="Problem">Why backups fail or are late; null if all is well.</param>
 /// <param name="Changes">Null without <c>backup.changes</c>.</param>
-/// <param name="SharesDisk">Whether the directory is on the file system of the node's data; null if the node has an older release.</param>
-/// <param name="Followers">The followers of the whole cluster; null if the node has an older release.</param>
+/// <param name="SharesDisk">Whether the directory is on the file system of the node's data.</param>
+/// <param name="Followers">The followers of the whole cluster.</param>
 internal sealed record BackupStatusModel(
     string Directory,
     long IntervalSeconds,
@@ -53,7 +53,7 @@ internal sealed record BackupStatusModel(
     long? AgeSeconds,
     string? Problem,
     ChangeStatusModel? Changes = null,
-    bool? SharesDisk = null,
+    bool SharesDisk = false,
     IReadOnlyList<FollowerModel>? Followers = null);
 
 /// <summary>The state of the changes that a node writes into its backup directory.</summary>

@@ -13,7 +13,6 @@ internal sealed record SpacesModel(
 /// <param name="Keys">Null if the size is unknown, or if the token may not see the size.</param>
 /// <param name="Removed">The members that are no longer in the cluster; null if there are none.</param>
 /// <param name="MovingTo">The members after the current move; null if no replica is moving.</param>
-/// <param name="Health">Null if the node has an older release.</param>
 internal sealed record SpaceModel(
     string Prefix,
     ReportedLeader? Leader,
@@ -25,7 +24,7 @@ internal sealed record SpaceModel(
     [property: JsonPropertyName("ending"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsEnding,
     [property: JsonPropertyName("lost"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsLost,
     [property: JsonPropertyName("restoring"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsRestoring,
-    HealthModel? Health);
+    HealthModel Health);
 
 /// <summary>The body of <c>POST /v1/spaces/{prefix}</c>. It asks for exactly one change.</summary>
 internal sealed record SpaceChangeRequest(
@@ -49,7 +48,7 @@ internal sealed record RebuildRequest(
 /// <param name="Removed">The members of the space that are no longer in the cluster.</param>
 /// <param name="Replicas">The surviving replicas, the best one first.</param>
 /// <param name="MayBeLost">The risks of the rebuild, as sentences.</param>
-/// <param name="Prefixes">The prefixes under which the group has keys; null if the node has an older release.</param>
+/// <param name="Prefixes">The prefixes under which the group has keys.</param>
 internal sealed record RebuildModel(
     string Prefix,
     bool Rebuilt,
@@ -57,10 +56,10 @@ internal sealed record RebuildModel(
     IReadOnlyList<string> Removed,
     IReadOnlyList<SurvivorModel> Replicas,
     IReadOnlyList<string> MayBeLost,
-    IReadOnlyList<string>? Prefixes = null);
+    IReadOnlyList<string> Prefixes);
 
 /// <summary>A surviving replica, with the last entry of its log.</summary>
-/// <param name="Keys">Null if the replica's node has an older release.</param>
+/// <param name="Keys">Null if the replica has not reported its size.</param>
 /// <param name="NewestAt">No write after this time has reached the replica; null if that is not known.</param>
 internal sealed record SurvivorModel(string Node, long LastTerm, long LastIndex, long? Keys = null, DateTimeOffset? NewestAt = null);
 

@@ -19,7 +19,7 @@ internal sealed record SpreadPlanModel
     /// <summary>A stem that has most of the keys, which therefore stay in one part; null if there is none.</summary>
     public string? LargeStem { get; init; }
 
-    /// <summary>Whether the cluster serves transactions, prefix deletes and keys of sessions over several Raft groups.</summary>
+    /// <summary>False in a cluster that needs <c>keva cluster upgrade</c> before it can spread keys.</summary>
     public bool SpansGroups { get; init; }
 
     public IReadOnlyList<KeptPrefixModel> Kept { get; init => field = value ?? []; } = [];

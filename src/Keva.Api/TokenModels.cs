@@ -14,8 +14,8 @@ internal sealed record NewTokenModel(string Name, string Token);
 internal sealed record AnonymousRightsRequest(IReadOnlyCollection<string> Anonymous);
 
 /// <summary>The answer to <c>GET /v1/tokens</c>.</summary>
-/// <param name="Anonymous">The rights of requests without a token; null if the node has an older release.</param>
-internal sealed record TokensModel(IReadOnlyList<TokenModel> Tokens, IReadOnlyList<string>? Anonymous);
+/// <param name="Anonymous">The rights of requests without a token.</param>
+internal sealed record TokensModel(IReadOnlyList<TokenModel> Tokens, IReadOnlyList<string> Anonymous);
 
 /// <summary>A token, without its secret.</summary>
 /// <param name="By">The token that created this token; null for the first token.</param>

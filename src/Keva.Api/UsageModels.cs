@@ -4,7 +4,7 @@ namespace Keva.Api;
 /// <param name="Callers">The busiest first.</param>
 /// <param name="Limits">For each shared limit, the node that is closest to it.</param>
 /// <param name="Quotas">For each quota, the node that is closest to it.</param>
-/// <param name="Missing">The members that have not answered, or that run an older release.</param>
+/// <param name="Missing">The members that have not answered.</param>
 internal sealed record UsageModel(
     IReadOnlyList<CallerModel> Callers,
     IReadOnlyList<HotKeyModel> HotKeys,

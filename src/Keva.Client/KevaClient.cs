@@ -33,8 +33,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
 
     /// <summary>
     /// Pass this value as the <c>ttl</c> of a set to leave the key's deadline and its session as they are. If the key does not exist,
-    /// the call writes nothing, and throws a <see cref="KevaException"/> with the code <c>not_found</c>. The first use in a cluster from
-    /// before release 1.3 raises its command version, so the nodes can no longer be downgraded.
+    /// the call writes nothing, and throws a <see cref="KevaException"/> with the code <c>not_found</c>.
     /// </summary>
     /// <example><code>await keva.SetAsync("login/42", "ann", KevaClient.KeepTimeToLive);</code></example>
     public static readonly TimeSpan KeepTimeToLive = TimeSpan.MinValue;
@@ -220,7 +219,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// <param name="value">The new value.</param>
     /// <param name="ttl">The key expires after this time; null for never. <see cref="KeepTimeToLive"/> keeps its deadline.</param>
     /// <param name="cancellationToken">Cancels the call. The write may still happen.</param>
-    /// <returns>The revision of the change. Keys that are set at the same time can have the same revision.</returns>
+    /// <returns>The revision of the change.</returns>
     public Task<long> SetAsync(string key, string value, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
         SetAsync(key, RequestText.BytesOf(value), ttl, cancellationToken);
 
@@ -255,7 +254,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
 
     /// <summary>
     /// Adds to a counter atomically, and returns the new value. A counter is a key whose value is a 64-bit integer in decimal digits. A
-    /// missing key counts as 0. The first increment in a cluster raises its command version, so the nodes can no longer be downgraded.
+    /// missing key counts as 0.
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="amount">What to add; may be negative.</param>
@@ -333,27 +332,10 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// <c>compacted</c>: the cluster no longer has all changes after <paramref name="since"/>. List the keys again, and watch from the
     /// revision of that list.
     /// </exception>
-    public IAsyncEnumerable<KevaChange> WatchAsync(string prefix = "", long? since = null, CancellationToken cancellationToken = default) =>
-        WatchFromAsync(prefix, since?.ToString(CultureInfo.InvariantCulture), cancellationToken);
-
-    /// <summary>
-    /// Returns a cursor for <see cref="WatchFromAsync"/> that marks the present. If a prefix contains spaces, no single revision can do
-    /// that. To miss no change, get the cursor, list the keys, and then watch from the cursor.
-    /// </summary>
-    /// <param name="prefix">The key prefix; empty for all keys.</param>
-    /// <param name="cancellationToken">Cancels the call.</param>
-    public Task<string> GetCursorAsync(string prefix, CancellationToken cancellationToken = default) =>
-        ChangeReader.GetCursorAsync(requester, prefix, cancellationToken);
-
-    /// <summary>Like <see cref="WatchAsync"/>, but begins at a cursor.</summary>
-    /// <param name="prefix">The key prefix; empty for all keys.</param>
-    /// <param name="cursor">What <see cref="GetCursorAsync"/> has returned for this prefix; null to get only new changes.</param>
-    /// <param name="cancellationToken">Ends the watch.</param>
-    /// <exception cref="KevaException"><c>compacted</c>: changes are missing. Get a new cursor, and list the keys again.</exception>
-    public async IAsyncEnumerable<KevaChange> WatchFromAsync(
-        string prefix, string? cursor, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<KevaChange> WatchAsync(
+        string prefix = "", long? since = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        await using var reader = new ChangeReader(requester, prefix, cursor);
+        await using var reader = new ChangeReader(requester, prefix, since);
         while (true)
         {
             foreach (var change in await reader.ReadAsync(cancellationToken).ConfigureAwait(false))
@@ -423,7 +405,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
                 return null;
             }
 
-            ttl = await KeyUpdate.FindTimeToLiveAsync(this, present, cancellationToken).ConfigureAwait(false);
+            ttl = KeepTimeToLive;
         }
 
         var write = new KevaTransaction

@@ -30,10 +30,10 @@ public sealed record KevaEntry(string Key, ReadOnlyMemory<byte> Value, long Revi
 
     /// <summary>
     /// Whether a <see cref="TimeToLive"/> of null means that the key has no time to live. That is so for the entries of reads and lists.
-    /// It is not so for a mirror, for a transaction with conditions or writes, and for batched reads from a node before release 1.3.
+    /// It is not so for a mirror, and for a transaction with conditions or writes.
     /// </summary>
     [JsonIgnore]
-    public bool IsTimeToLiveKnown => Lifetime is { IsKnown: true };
+    public bool IsTimeToLiveKnown => Lifetime is not null;
 
     /// <summary>Null unless the entry is a node's answer to a read.</summary>
     internal ReportedLifetime? Lifetime { get; init; }
@@ -62,7 +62,7 @@ public sealed record KevaEntry<T>(string Key, T? Value, long Revision)
 
     /// <inheritdoc cref="KevaEntry.IsTimeToLiveKnown"/>
     [JsonIgnore]
-    public bool IsTimeToLiveKnown => Lifetime is { IsKnown: true };
+    public bool IsTimeToLiveKnown => Lifetime is not null;
 
     /// <summary>Null unless the entry is a node's answer to a read.</summary>
     internal ReportedLifetime? Lifetime { get; init; }

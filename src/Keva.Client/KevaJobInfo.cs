@@ -43,6 +43,6 @@ public sealed class KevaJobInfo
     /// <summary>For a dead letter: the exception with its inner exceptions and its stack, if the worker has stored them.</summary>
     public string? ErrorDetails { get; internal init; }
 
-    /// <summary>For a dead letter: when its last attempt failed. Workers of release 1.0.0 do not store this time.</summary>
+    /// <summary>For a dead letter: when its last attempt failed; null if the worker has not stored that time.</summary>
     public DateTimeOffset? FailedAt { get; internal init; }
 }

@@ -88,11 +88,6 @@ public static class KevaJsonExtensions
     /// Reads a key, changes its value, and writes the result. If somebody else has changed the key meanwhile, the call begins again, so no
     /// update is lost. The key keeps its deadline and its session. A new key does not expire, unless you pass a <c>ttl</c>.
     /// </summary>
-    /// <remarks>
-    /// A cluster below command version 16 cannot keep a deadline, so the call writes the time that is left. The deadline then moves by the
-    /// duration of the write, with all retries. Nodes before release 1.3 tell only whole seconds, so there each update shortens the time by
-    /// up to a second.
-    /// </remarks>
     /// <param name="client">The client.</param>
     /// <param name="key">The key.</param>
     /// <param name="update">
@@ -105,7 +100,6 @@ public static class KevaJsonExtensions
     /// <exception cref="JsonException">The present value is not JSON, or does not fit the type.</exception>
     /// <exception cref="KevaException">
     /// <c>not_found</c>: a key with a deadline or a session has ended during the call, and the call has no <c>ttl</c> for a new key.
-    /// <c>upgrade_needed</c>: the key belongs to a session, in a cluster below version 16.
     /// </exception>
     /// <example><code>await keva.UpdateJsonAsync&lt;string[]&gt;("carts/ann", items => [.. items ?? [], "tea"]);</code></example>
     public static Task<KevaEntry<T>> UpdateJsonAsync<T>(

@@ -87,17 +87,10 @@ public sealed class KevaLock : IKevaLock
 
     internal static async Task<KevaLockHolder?> GetHolderAsync(Requester requester, string name, CancellationToken cancellation)
     {
-        try
-        {
-            var request = new NodeRequest("lock.holder", HttpMethod.Get, PathOf(name));
-            var answer = await requester.AskAsync(request, cancellation, NotFound).ConfigureAwait(false);
-            var holder = answer.Status == NotFound ? null : KevaJson.Read(answer.Body.Span, ApiJson.Default.LockModel).Holder;
-            return holder is null ? null : new KevaLockHolder(holder.Name, holder.Fence);
-        }
-        catch (KevaException exception) when (exception.Code == "method_not_allowed")
-        {
-            throw new KevaException("upgrade_needed", "The node runs a release that cannot show locks. Upgrade the node.", exception);
-        }
+        var request = new NodeRequest("lock.holder", HttpMethod.Get, PathOf(name));
+        var answer = await requester.AskAsync(request, cancellation, NotFound).ConfigureAwait(false);
+        var holder = answer.Status == NotFound ? null : KevaJson.Read(answer.Body.Span, ApiJson.Default.LockModel).Holder;
+        return holder is null ? null : new KevaLockHolder(holder.Name, holder.Fence);
     }
 
     /// <summary>Acquires the lock. Returns null if the wait times out.</summary>

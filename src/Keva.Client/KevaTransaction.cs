@@ -52,8 +52,7 @@ public sealed record KevaTransaction
         }
     }
 
-    /// <param name="commandVersion">What the answer has told; 0 for nothing.</param>
-    internal KevaTransactionResult ToResult(TransactedMessage message, int commandVersion)
+    internal KevaTransactionResult ToResult(TransactedMessage message)
     {
         var commands = message.Succeeded ? Then : Else;
         var isReadOnly = IsReadOnly;
@@ -62,7 +61,7 @@ public sealed record KevaTransaction
 
         KevaEntry EntryOf(string key, ResultMessage result) => new(key, result.Value, result.Revision)
         {
-            Lifetime = isReadOnly ? ReportedLifetime.OfResult(result.TtlMs, result.Session, commandVersion) : null,
+            Lifetime = isReadOnly ? ReportedLifetime.OfResult(result.TtlMs, result.Session) : null,
         };
     }
 

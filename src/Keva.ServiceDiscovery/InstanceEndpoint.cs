@@ -1,7 +1,7 @@
 namespace Keva.ServiceDiscovery;
 
 /// <summary>One URL in the value of an instance's key: <c>http://10.0.0.7:8080</c>, or <c>grpc=http://10.0.0.7:8081</c>.</summary>
-/// <param name="Name">In lower case; null if the URL serves the calls that name no endpoint. Callers of 1.1.0 skip named URLs.</param>
+/// <param name="Name">In lower case; null if the URL serves the calls that name no endpoint.</param>
 internal sealed record InstanceEndpoint(Uri Url, string? Name = null)
 {
     public bool IsLoopback => Url.IsLoopback || Url.Host.EndsWith(".localhost", StringComparison.Ordinal);

@@ -174,8 +174,8 @@ internal sealed class OrderScenario(bool isLocal = false) : IScenario
         private async Task MeasureEventsAsync()
         {
             await using var client = new KevaClient(Url);
-            var cursor = await client.GetCursorAsync("", context.Cancellation);
-            await using var changes = client.WatchFromAsync("", cursor, context.Cancellation).GetAsyncEnumerator(context.Cancellation);
+            var page = await client.ListPageAsync(new KevaRange { Limit = 1 }, context.Cancellation);
+            await using var changes = client.WatchAsync("", page.Revision, context.Cancellation).GetAsyncEnumerator(context.Cancellation);
             var times = new List<double>();
             var began = 0L;
             await TrickleAsync(

@@ -19,7 +19,7 @@ internal sealed class SteadyLoad(PacedCallers callers)
     private long lastFence;
     private KevaLock? holder;
 
-    /// <param name="hasSessionKeys">Whether each session owns a spread key. Release 0.5 refuses such keys.</param>
+    /// <param name="hasSessionKeys">Whether each session owns a spread key.</param>
     public void Start(bool hasSessionKeys)
     {
         callers.Start("write", Writers, WritePace, WriteAsync);
@@ -47,8 +47,8 @@ internal sealed class SteadyLoad(PacedCallers callers)
 
     private async Task WatchAsync(Step step, bool isLong)
     {
-        var cursor = await step.Client.GetCursorAsync(step.Prefix, step.Token);
-        await using var changes = step.Client.WatchFromAsync(step.Prefix, cursor, step.Token).GetAsyncEnumerator(step.Token);
+        var page = await step.Client.ListPageAsync(new KevaRange { Prefix = step.Prefix, Limit = 1 }, step.Token);
+        await using var changes = step.Client.WatchAsync(step.Prefix, page.Revision, step.Token).GetAsyncEnumerator(step.Token);
         var seen = 0L;
         do
         {

@@ -6,7 +6,6 @@ namespace Keva.Client.Access;
 /// <summary>Reads from a node's view of the cluster whether writes lack room.</summary>
 internal sealed class FullStore
 {
-    private const long DefaultMaxValueBytes = 1024 * 1024;
     private const int MaxAsks = 3;
 
     private static readonly TimeSpan AskInterval = TimeSpan.FromMilliseconds(100);
@@ -38,10 +37,9 @@ internal sealed class FullStore
     /// <summary>Returns null if there is room.</summary>
     public static string? Describe(ClusterModel cluster)
     {
-        var full = cluster.FullVoters ?? NamesOf(cluster, member => SeemsFull(cluster, member));
-        if (full.Count > 0)
+        if (cluster.FullVoters.Count > 0)
         {
-            return $"The store is full on {string.Join(", ", full)}, so writes that add data fail.";
+            return $"The store is full on {string.Join(", ", cluster.FullVoters)}, so writes that add data fail.";
         }
 
         var lacksQuorum = cluster.Health is { HasQuorum: false } or { Spaces.WithoutQuorum: > 0 };
@@ -50,7 +48,7 @@ internal sealed class FullStore
             return null;
         }
 
-        var unwritable = NamesOf(cluster, static member => member.Standing == "disk_full");
+        var unwritable = cluster.Members.Where(static member => member.Standing == "disk_full").Select(static one => one.Name).ToArray();
         return unwritable.Length > 0 ? $"The disk is full on {string.Join(", ", unwritable)}, so writes fail." : null;
     }
 
@@ -63,7 +61,7 @@ internal sealed class FullStore
     /// <summary>A node learns the members' usage from a leader, which must first have heard from them.</summary>
     private static bool CanTell(ClusterModel cluster)
     {
-        if (cluster.Ready == false || cluster.Health is { JudgedBy: null })
+        if (!cluster.Ready || cluster.Health.JudgedBy is null)
         {
             return false;
         }
@@ -71,13 +69,4 @@ internal sealed class FullStore
         var lacksUsageOfVoter = cluster.Members.Any(static member => member is { IsVoter: true, Standing: "serves", MaxBytes: null });
         return !lacksUsageOfVoter;
     }
-
-    // Nodes up to 1.1 report only each member's usage, which is outdated if the member is silent. With spread keys, learners vote in parts.
-    private static bool SeemsFull(ClusterModel cluster, ClusterMemberModel member) =>
-        member is { UsedBytes: { } used, MaxBytes: { } max, Standing: not "silent" }
-        && (member.IsVoter || cluster.Health?.Spaces?.Parts > 0)
-        && StoreLimit.IsReached(used, max, DefaultMaxValueBytes);
-
-    private static string[] NamesOf(ClusterModel cluster, Func<ClusterMemberModel, bool> predicate) =>
-        [.. cluster.Members.Where(predicate).Select(static member => member.Name)];
 }

@@ -23,9 +23,6 @@ internal sealed record KeyMessage(string Key, long Revision) : ValueMessage
     /// <summary>The exact key, if it is not UTF-8.</summary>
     public byte[]? Key64 { get; init; }
 
-    /// <summary>In a watch of several Raft groups: the number of the key's space in the cursor; otherwise 0.</summary>
-    public uint Group { get; init; }
-
     public long Created { get; init; }
 
     public long Version { get; init; }

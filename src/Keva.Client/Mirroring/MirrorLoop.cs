@@ -1,4 +1,3 @@
-using System.Globalization;
 using Keva.Client.Requests;
 using Keva.Client.Watching;
 
@@ -22,8 +21,8 @@ internal sealed class MirrorLoop(Requester asker, string prefix, long maxBytes, 
     private volatile ChangeReader? reader;
     private long contactTicks;
 
-    // The copy and the cursor from which its watch continues; null if the loop must list the keys.
-    private (PrefixCopy Copy, string? Cursor)? position;
+    // The copy whose watch continues after a failure; null if the loop must list the keys.
+    private PrefixCopy? current;
     private PrefixCopy? published;
     private int restarts;
     private int pauseSeconds;
@@ -69,8 +68,8 @@ internal sealed class MirrorLoop(Requester asker, string prefix, long maxBytes, 
             var credentials = requester.Access.Credentials;
             try
             {
-                var (copy, cursor) = position ?? await LoadAsync().ConfigureAwait(false);
-                await FollowAsync(copy, cursor).ConfigureAwait(false);
+                current ??= await LoadAsync().ConfigureAwait(false);
+                await FollowAsync(current).ConfigureAwait(false);
             }
             catch (Exception) when (ended.IsCancellationRequested || requester.Ended.IsCancellationRequested)
             {
@@ -78,8 +77,8 @@ internal sealed class MirrorLoop(Requester asker, string prefix, long maxBytes, 
             }
             catch (KevaException exception) when (exception.Code is Compacted or BadRequest && restarts < MaxRestarts)
             {
-                // The cluster cannot continue from this position, as after a restore. A new list usually cures that.
-                position = null;
+                // The cluster cannot continue from this revision, as after a restore. A new list usually cures that.
+                current = null;
                 restarts++;
             }
             catch (Exception exception)
@@ -90,7 +89,7 @@ internal sealed class MirrorLoop(Requester asker, string prefix, long maxBytes, 
                 var isOutage = exception is KevaException { IsTransient: true, Code: not "busy" };
                 if (!isOutage)
                 {
-                    position = null;
+                    current = null;
                 }
 
                 restarts = 0;
@@ -113,38 +112,28 @@ internal sealed class MirrorLoop(Requester asker, string prefix, long maxBytes, 
         observer.OnError(error);
     }
 
-    private async Task<(PrefixCopy Copy, string? Cursor)> LoadAsync()
+    private async Task<PrefixCopy> LoadAsync()
     {
-        // If Raft groups count their own revisions, they refuse a watch from a list's revision, and need a cursor from before the list.
-        var cursor = restarts == MaxRestarts
-            ? await ChangeReader.GetCursorAsync(requester, prefix, ended.Token).ConfigureAwait(false)
-            : null;
-        var groupCursor = ChangeReader.RevisionOf(cursor) is null ? cursor : null;
         var copy = new PrefixCopy(prefix, maxBytes);
         var range = new KevaRange { Prefix = prefix, WithValues = true };
         var first = await ListRequests.ReadAsync(requester, range, ended.Token).ConfigureAwait(false);
         copy.ClusterId = requester.KnownClusterId;
         copy.Add(first);
 
-        var backlog = new ListBacklog(requester, prefix, groupCursor ?? first.Revision.ToString(CultureInfo.InvariantCulture), maxBytes);
+        var backlog = new ListBacklog(requester, prefix, first.Revision, maxBytes);
         if (first.Next is not null)
         {
             await ListWithBacklogAsync(copy, range, first, backlog).ConfigureAwait(false);
         }
 
-        if (groupCursor is null && copy.Revision < first.Revision)
+        // If a later page is older than the first page, the backlog begins too late.
+        if (copy.Revision >= first.Revision)
         {
-            // A later page is older than the first page, so the backlog begins too late.
-            cursor = copy.Revision.ToString(CultureInfo.InvariantCulture);
-        }
-        else
-        {
-            cursor = backlog.Cursor;
-            copy.Apply(backlog.Changes, ChangeReader.RevisionOf(cursor));
+            copy.Apply(backlog.Changes, backlog.Revision);
         }
 
         Publish(copy, [], isConfirmed: true);
-        return (copy, cursor);
+        return copy;
     }
 
     private async Task ListWithBacklogAsync(PrefixCopy copy, KevaRange range, KevaPage first, ListBacklog backlog)
@@ -173,19 +162,17 @@ internal sealed class MirrorLoop(Requester asker, string prefix, long maxBytes, 
                 page = await ListRequests.ReadAsync(requester, range.NextRange(page), ended.Token).ConfigureAwait(false);
                 copy.Add(page);
             }
-            catch (KevaException exception) when (exception.Code is Compacted or BadRequest && range.Revision is not null)
+            catch (KevaException exception) when (exception.Code == Compacted && range.Revision is not null)
             {
-                copy.HasOneOrder = exception.Code == Compacted;
                 range = range with { Revision = null };
             }
         }
     }
 
     /// <summary>Ends only with an exception.</summary>
-    private async Task FollowAsync(PrefixCopy copy, string? cursor)
+    private async Task FollowAsync(PrefixCopy copy)
     {
-        position = (copy, cursor);
-        await using var watch = new ChangeReader(requester, prefix, cursor) { OnProgress = idle => Advance(copy, idle, []) };
+        await using var watch = new ChangeReader(requester, prefix, copy.Revision) { OnProgress = idle => Advance(copy, idle, []) };
         reader = watch;
         while (true)
         {
@@ -196,9 +183,8 @@ internal sealed class MirrorLoop(Requester asker, string prefix, long maxBytes, 
     private void Advance(PrefixCopy copy, ChangeReader watch, IReadOnlyList<KevaChange> changes)
     {
         var before = copy.Revision;
-        copy.Apply(changes, ChangeReader.RevisionOf(watch.Cursor));
+        copy.Apply(changes, watch.Revision!.Value);
         Publish(copy, changes, isConfirmed: watch.HasLasted || changes.Count > 0 || copy.Revision > before);
-        position = (copy, watch.Cursor);
         restarts = 0;
         pauseSeconds = 0;
     }

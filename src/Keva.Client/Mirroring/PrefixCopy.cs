@@ -16,9 +16,6 @@ internal sealed class PrefixCopy(string prefix, long maxBytes)
     /// <summary>The copy has all changes up to this revision.</summary>
     public long Revision { get; private set; } = long.MaxValue;
 
-    /// <summary>False if the keys are in Raft groups that count their own revisions. Such keys have no revision to wait for.</summary>
-    public bool HasOneOrder { get; set; } = true;
-
     /// <inheritdoc cref="KevaSnapshot.ClusterId"/>
     public string? ClusterId { get; set; }
 
@@ -27,7 +24,7 @@ internal sealed class PrefixCopy(string prefix, long maxBytes)
     /// <summary>Returns null while the copy may contain half a transaction.</summary>
     public KevaSnapshot? ToSnapshot()
     {
-        if (HasOneOrder && Revision < newestPage)
+        if (Revision < newestPage)
         {
             return null;
         }
@@ -51,21 +48,20 @@ internal sealed class PrefixCopy(string prefix, long maxBytes)
     }
 
     /// <param name="changes">All changes of some revisions, or the last of these changes for each key.</param>
-    /// <param name="reached">The revision that the watch has reached; null if the watch has one for each Raft group.</param>
+    /// <param name="reached">The revision that the watch has reached.</param>
     /// <exception cref="KevaException">The keys exceed the limit.</exception>
-    public void Apply(IReadOnlyList<KevaChange> changes, long? reached)
+    public void Apply(IReadOnlyList<KevaChange> changes, long reached)
     {
         foreach (var change in changes)
         {
-            var isListedLater = entries.Find(change.Key)?.Revision > change.Revision;
-            if (!isListedLater && !change.HasBinaryKey)
+            if (!change.HasBinaryKey)
             {
                 Put(change.Key, change.Kind == KevaChangeKind.Set ? new KevaEntry(change.Key, change.Value, change.Revision) : null);
             }
         }
 
         CheckLimit();
-        Revision = Math.Max(Revision, reached ?? 0);
+        Revision = Math.Max(Revision, reached);
     }
 
     private static long SizeOf(KevaEntry? entry) => entry is null ? 0 : SizeOf(entry.Key, entry.Value);

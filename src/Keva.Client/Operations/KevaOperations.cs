@@ -116,7 +116,7 @@ public sealed class KevaOperations
     /// <summary>
     /// Creates a space, which gives all keys with this prefix a Raft group of their own. Does nothing if the space exists already. A new
     /// space must be empty: if a key with this prefix exists, the call fails with <c>precondition_failed</c>. It also fails with that code
-    /// if the space would end the watch of an older client.
+    /// if etcd's clients would lose the keys.
     /// </summary>
     /// <param name="prefix">The key prefix. It ends with a slash.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
@@ -244,7 +244,7 @@ public sealed class KevaOperations
     public async Task<IReadOnlyList<string>> GetAnonymousRightsAsync(CancellationToken cancellationToken = default)
     {
         var message = await GetAsync("tokens", "/v1/tokens", ApiJson.Default.TokensModel, cancellationToken).ConfigureAwait(false);
-        return message.Anonymous ?? [];
+        return message.Anonymous;
     }
 
     /// <summary>Sets the rights of requests without a token.</summary>
@@ -306,7 +306,7 @@ public sealed class KevaOperations
         HttpMethod method, string path, byte[]? body, JsonTypeInfo<T> type, CancellationToken cancellation)
     {
         var request = new NodeRequest("versions", method, VersionsPath + path) { Body = body, IsJson = true };
-        var answer = await requester.AskNewRouteAsync(request, "keeps no versions of keys", cancellation).ConfigureAwait(false);
+        var answer = await requester.AskAsync(request, cancellation).ConfigureAwait(false);
         return KevaJson.Read(answer.Body.Span, type);
     }
 

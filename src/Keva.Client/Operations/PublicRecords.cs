@@ -3,7 +3,7 @@ using Keva.Client.Json;
 
 namespace Keva.Client.Operations;
 
-/// <summary>Turns the answers of a node into the client's public records. A property that an older node lacks keeps its default.</summary>
+/// <summary>Turns the answers of a node into the client's public records.</summary>
 internal static class PublicRecords
 {
     public static KevaCluster ToPublic(this ClusterModel cluster) =>
@@ -12,10 +12,10 @@ internal static class PublicRecords
             ClusterId = cluster.ClusterId,
             Leader = cluster.Leader,
             CommitIndex = cluster.CommitIndex,
-            AppliedIndex = cluster.AppliedIndex ?? 0,
-            IsReady = cluster.Ready ?? false,
+            AppliedIndex = cluster.AppliedIndex,
+            IsReady = cluster.Ready,
             NotReadyReason = cluster.NotReadyReason,
-            UpgradeWaitsFor = cluster.UpgradeWaitsFor ?? [],
+            UpgradeWaitsFor = cluster.UpgradeWaitsFor,
         };
 
     /// <param name="kind">The type of the server-sent event. The data of an event of the kind <c>lost</c> does not repeat the type.</param>
@@ -36,21 +36,18 @@ internal static class PublicRecords
 
     public static IReadOnlyList<KevaSpace> ToPublic(this SpacesModel spaces) => Map(spaces.Spaces, ToPublic);
 
-    public static KevaSpace ToPublic(this SpaceModel model)
+    public static KevaSpace ToPublic(this SpaceModel model) => new(model.Prefix, model.Members)
     {
-        var space = new KevaSpace(model.Prefix, model.Members)
-        {
-            MovingTo = model.MovingTo,
-            Removed = model.Removed ?? [],
-            IsLost = model.IsLost,
-            IsRestoring = model.IsRestoring,
-            IsEnding = model.IsEnding,
-            Leader = model.Leader?.Name,
-            Keys = model.Keys,
-            Bytes = model.Bytes,
-        };
-        return model.Health is { } health ? space with { Health = ToPublic(health) } : space;
-    }
+        MovingTo = model.MovingTo,
+        Removed = model.Removed ?? [],
+        IsLost = model.IsLost,
+        IsRestoring = model.IsRestoring,
+        IsEnding = model.IsEnding,
+        Leader = model.Leader?.Name,
+        Keys = model.Keys,
+        Bytes = model.Bytes,
+        Health = ToPublic(model.Health ?? throw KevaJson.NotReadable(null)),
+    };
 
     private static KevaMember ToPublic(ClusterMemberModel member) => new(member.Id, member.Name, member.Role, member.Status)
     {

@@ -4,8 +4,8 @@ using System.Text;
 namespace Keva.Client.Queues;
 
 /// <summary>
-/// Why a job became a dead letter. The stored text has the summary, then a line with the time, and then the details. Workers of release
-/// 1.0.0 store only the summary.
+/// Why a job became a dead letter. The stored text has the summary, then a line with the time, and then the details. A text without
+/// that line is only a summary.
 /// </summary>
 /// <param name="Details">The exception with its inner exceptions and its stack; empty if there is none.</param>
 internal sealed record JobError(string Summary, DateTimeOffset? Time, string Details)

@@ -15,7 +15,7 @@ internal sealed class JobIds
     /// <param name="due">The Unix time in milliseconds; 0 for a job without a delay.</param>
     public static string WithDue(string id, long due) => string.Create(CultureInfo.InvariantCulture, $"{id}-t{due}");
 
-    /// <summary>Returns null if another program, or a release up to 1.1, has chosen the id.</summary>
+    /// <summary>Returns null if the id has another form, as when another program has chosen it.</summary>
     public static long? DueOf(string id)
     {
         // The form is TIME-RANDOM-tDUE, up to the first dot.

@@ -5,8 +5,7 @@ namespace Keva.Client.Queues;
 
 /// <summary>
 /// The spans of jobs, by OpenTelemetry's conventions for messaging. A traced job's id ends with a dot and the W3C <c>traceparent</c> of the
-/// span that has added the job. The <see cref="TraceStateText"/> stands before that dot. A second key would not do, because workers of
-/// release 1.0.0 would never delete it.
+/// span that has added the job. The <see cref="TraceStateText"/> stands before that dot.
 /// </summary>
 internal static class JobTelemetry
 {

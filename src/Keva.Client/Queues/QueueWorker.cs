@@ -58,13 +58,6 @@ internal sealed class QueueWorker
         {
             // This is the usual end of a worker.
         }
-        catch (KevaException exception) when (exception.Reason == ErrorReasons.NotTogether)
-        {
-            // Only a cluster that was not upgraded refuses. The node's own advice would bring back only a part of the queue.
-            var advice = $"The keys of the queue '{context.Keys.Name}' are spread, so no worker can claim a job. The jobs are safe. "
-                + $"Run keva cluster upgrade, or bring the keys together: keva unspread {context.Keys.Prefix}";
-            throw new KevaException(exception.Code, advice, exception) { Status = exception.Status };
-        }
         finally
         {
             await Task.WhenAll([stop.CancelAsync(), watch.Ended, .. running]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -73,7 +73,7 @@ internal sealed class BatchedReads
 
         // A batch is a transaction. But the read may have been sent alone after all.
         var entry = await GetAsync(key, cancellation).ConfigureAwait(false);
-        return entry is { Lifetime.IsExact: false } ? await keys.GetWithLifetimeAsync(key, cancellation).ConfigureAwait(false) : entry;
+        return entry is { Lifetime.IsOfSession: null } ? await keys.GetWithLifetimeAsync(key, cancellation).ConfigureAwait(false) : entry;
     }
 
     private async Task<KevaEntry?> GetAloneAsync(string key, WaitingRead? waited, CancellationToken cancellation)
@@ -160,7 +160,8 @@ internal sealed class BatchedReads
             MaxAnswerBytes = MaxAnswerBytes,
         };
         var answer = await requester.AskAsync(request, CancellationToken.None).ConfigureAwait(false);
-        var entries = ReadAnswers(answer.Body.Span, reads, answer.CommandVersion);
+        answer.RequireCommandVersion();
+        var entries = ReadAnswers(answer.Body.Span, reads);
         Volatile.Write(ref averageBytes, answer.Body.Length / reads.Count);
         for (var i = 0; i < entries.Length; i++)
         {
@@ -193,7 +194,7 @@ internal sealed class BatchedReads
     /// <c>{"succeeded":true,"revision":9,"results":[{"val":"7","revision":3,"ttl_ms":500},{"error":"…","code":"not_found"}]}</c>.
     /// </summary>
     /// <exception cref="JsonException">The body has another form, or contains fewer results than there are reads.</exception>
-    private static KevaEntry?[] ReadAnswers(ReadOnlySpan<byte> body, List<WaitingRead> reads, int commandVersion)
+    private static KevaEntry?[] ReadAnswers(ReadOnlySpan<byte> body, List<WaitingRead> reads)
     {
         var json = new Utf8JsonReader(body);
         while (json.Read() && !(json.TokenType == JsonTokenType.PropertyName && json.ValueTextEquals("results"u8)))
@@ -210,13 +211,13 @@ internal sealed class BatchedReads
                 throw new JsonException("a result is missing");
             }
 
-            entries[i] = ReadEntry(ref json, reads[i].Key, commandVersion);
+            entries[i] = ReadEntry(ref json, reads[i].Key);
         }
 
         return entries;
     }
 
-    private static KevaEntry? ReadEntry(ref Utf8JsonReader json, string key, int commandVersion)
+    private static KevaEntry? ReadEntry(ref Utf8JsonReader json, string key)
     {
         var value = Array.Empty<byte>();
         var revision = 0L;
@@ -248,9 +249,7 @@ internal sealed class BatchedReads
             }
         }
 
-        return revision == 0
-            ? null
-            : new KevaEntry(key, value, revision) { Lifetime = ReportedLifetime.OfResult(timeLeft, isOfSession, commandVersion) };
+        return revision == 0 ? null : new KevaEntry(key, value, revision) { Lifetime = ReportedLifetime.OfResult(timeLeft, isOfSession) };
     }
 
     private sealed class WaitingRead(BatchedReads owner, string key, long began, CancellationToken cancellation)

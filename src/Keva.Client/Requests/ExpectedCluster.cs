@@ -15,9 +15,6 @@ internal sealed class ExpectedCluster(TimeProvider clock, string? fixedId = null
     // An IP address speaks for a given name only just after a lookup. Later, another cluster may have inherited that address.
     private static readonly TimeSpan LookupLifetime = 2 * NameLookup.MinInterval;
 
-    // Nodes up to 1.1.0 refuse no foreign request, and an application's handler reports no broken connection.
-    private static readonly TimeSpan UnguardedProofLifetime = TimeSpan.FromSeconds(1);
-
     private readonly bool isFixed = fixedId is not null;
     private string? id = fixedId;
 
@@ -52,18 +49,7 @@ internal sealed class ExpectedCluster(TimeProvider clock, string? fixedId = null
             return false;
         }
 
-        if (!node.HasUnbrokenProof)
-        {
-            return true;
-        }
-
-        var proof = node.Proof;
-        if (proof is null || proof.Id != Id)
-        {
-            return true;
-        }
-
-        return !proof.IsGuarded && clock.GetElapsedTime(proof.Timestamp) >= UnguardedProofLifetime;
+        return !node.HasUnbrokenProof || node.Proof?.Id != Id;
     }
 
     /// <summary>Takes the id from an answer of a given address. A late answer cannot undo a newer one.</summary>
@@ -80,5 +66,4 @@ internal sealed class ExpectedCluster(TimeProvider clock, string? fixedId = null
 
 /// <summary>A discovered address has shown that it leads to the cluster with this id.</summary>
 /// <param name="Breaks">The value of <see cref="NodeEndpoint.Breaks"/> at that time.</param>
-/// <param name="IsGuarded">Whether the node refuses requests for other clusters.</param>
-internal sealed record ClusterProof(string? Id, int Breaks, long Timestamp, bool IsGuarded);
+internal sealed record ClusterProof(string? Id, int Breaks);

@@ -38,13 +38,19 @@ internal sealed class KeyRequests(Requester requester, string extraQuery = "")
         KevaTransaction transaction, CancellationToken cancellation, WaitingCall? waited = null)
     {
         var request = RequestFor(transaction, waited);
-        return ResultOf(transaction, await requester.AskAsync(request, cancellation).ConfigureAwait(false));
+        var answer = await requester.AskAsync(request, cancellation).ConfigureAwait(false);
+        if (request.IsRead)
+        {
+            answer.RequireCommandVersion();
+        }
+
+        return ResultOf(transaction, answer);
     }
 
     public KevaTransactionResult ResultOf(KevaTransaction transaction, NodeAnswer answer)
     {
         var message = KevaJson.Read(answer.Body.Span, KevaJson.Default.TransactedMessage);
-        var result = transaction.ToResult(message, answer.CommandVersion);
+        var result = transaction.ToResult(message);
 
         // The headers of a batch may have left before this transaction ended.
         requester.Seen.Observe(result.Revision);
@@ -70,8 +76,7 @@ internal sealed class KeyRequests(Requester requester, string extraQuery = "")
 
         if (answer.Revision > 0)
         {
-            var lifetime = ReportedLifetime.InSeconds(answer.TimeToLive, requester.CommandVersion);
-            return new KevaEntry(key, answer.Body, answer.Revision) { Lifetime = lifetime };
+            return new KevaEntry(key, answer.Body, answer.Revision) { Lifetime = ReportedLifetime.InSeconds(answer.TimeToLive) };
         }
 
         // A proxy has removed or replaced the ETag. The answer to a transaction has the revision in its body.

@@ -25,10 +25,15 @@ internal static class KeyUpdate
             }
 
             var ttl = ttlOfNewKey;
-            if (entry is not null)
+            if (entry is { Lifetime: { } lifetime })
             {
-                ttl = await FindTimeToLiveAsync(client, entry, cancellation).ConfigureAwait(false);
-                hadLifetime = ttl > TimeSpan.Zero || entry.Lifetime is { TimeLeft: not null } or { IsOfSession: true };
+                ttl = KevaClient.KeepTimeToLive;
+                hadLifetime = lifetime is { TimeLeft: not null } or { IsOfSession: true };
+            }
+            else if (entry is not null)
+            {
+                ttl = await FindThroughWrapperAsync(client, key, cancellation).ConfigureAwait(false);
+                hadLifetime = ttl is not null;
             }
             else if (hadLifetime && ttl is null)
             {
@@ -59,38 +64,6 @@ internal static class KeyUpdate
         };
         var result = await client.TransactAsync(replacement, cancellation).ConfigureAwait(false);
         return result.Succeeded ? result.Revision : throw NotFound($"There is no key '{key}', so it has no time to live to keep");
-    }
-
-    /// <summary>Returns the time to live with which a write leaves the entry's deadline as it is.</summary>
-    public static async Task<TimeSpan?> FindTimeToLiveAsync(IKevaClient client, KevaEntry entry, CancellationToken cancellation)
-    {
-        if (entry.Lifetime is null)
-        {
-            return await FindThroughWrapperAsync(client, entry.Key, cancellation).ConfigureAwait(false);
-        }
-
-        if (entry.Lifetime.CanBeKept)
-        {
-            return KevaClient.KeepTimeToLive;
-        }
-
-        // An update must not raise the command version. So it asks for the time that is left, as late and as exactly as it can.
-        var get = new KevaTransaction { Then = [KevaCommand.Get(entry.Key)] };
-        var read = await client.TransactAsync(get, cancellation).ConfigureAwait(false);
-        if (read.Results is not [{ Lifetime: { } lifetime } present] || present.Revision != entry.Revision)
-        {
-            // The key has changed, so the write will fail.
-            return null;
-        }
-
-        if (lifetime.CanBeKept)
-        {
-            return KevaClient.KeepTimeToLive;
-        }
-
-        return lifetime.IsExact
-            ? Rewrite(entry.Key, lifetime.TimeLeft, lifetime.IsOfSession)
-            : await FindInListAsync(client, entry.Key, cancellation).ConfigureAwait(false);
     }
 
     private static Task<KevaEntry?> ReadAsync(IKevaClient client, string key, CancellationToken cancellation) =>
@@ -125,7 +98,6 @@ internal static class KeyUpdate
         }
     }
 
-    /// <summary>On a node before release 1.3, only a list says whether a key belongs to a session.</summary>
     private static async Task<TimeSpan?> FindInListAsync(IKevaClient client, string key, CancellationToken cancellation)
     {
         var page = await client.ListPageAsync(new KevaRange { Prefix = key, Limit = 1 }, cancellation).ConfigureAwait(false);
@@ -136,20 +108,13 @@ internal static class KeyUpdate
             return null;
         }
 
-        // A list rounds up to whole seconds. With that time, a key that is updated every second would never expire.
-        return Rewrite(key, listed.TimeToLive - TimeSpan.FromSeconds(1), listed.IsOfSession);
-    }
-
-    private static TimeSpan? Rewrite(string key, TimeSpan? left, bool isOfSession)
-    {
-        if (isOfSession)
+        if (listed.IsOfSession)
         {
-            throw new KevaException(
-                "upgrade_needed",
-                $"The key '{key}' belongs to a session, and this cluster cannot keep that in an update; nothing was done. "
-                + "Write the key through its session, or run: keva cluster upgrade");
+            return KevaClient.KeepTimeToLive;
         }
 
+        // A list rounds up to whole seconds. With that time, a key that is updated every second would never expire.
+        var left = listed.TimeToLive - TimeSpan.FromSeconds(1);
         return left < MinTimeToLive ? MinTimeToLive : left;
     }
 }

@@ -34,7 +34,7 @@ internal static class ListRequests
         {
             foreach (var key in await pages.ReadNextAsync(cancellation).ConfigureAwait(false))
             {
-                var lifetime = ReportedLifetime.InSeconds(key.TimeToLive, requester.CommandVersion);
+                var lifetime = ReportedLifetime.InSeconds(key.TimeToLive);
                 yield return new KevaEntry(key.Key, key.Value, key.Revision) { Lifetime = lifetime };
                 await pages.RenewIfDueAsync(cancellation).ConfigureAwait(false);
             }

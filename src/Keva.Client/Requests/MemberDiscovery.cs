@@ -76,12 +76,6 @@ internal sealed class MemberDiscovery(NodeRing ring, NodeConnections connections
         var (hasAnswered, cluster) = await connections
             .TryAskAsync(node, NodeRequest.Cluster, Timeout, static answer => (answer.Status < 500, answer.AsCluster()))
             .ConfigureAwait(false);
-        if (node.IsGiven)
-        {
-            // Nodes up to 1.1.0 name their cluster only here.
-            ring.Cluster.Learn(before, cluster?.ClusterId);
-        }
-
         var id = ring.Cluster.Id;
         var result = ResultOf(hasAnswered, cluster);
 

@@ -24,7 +24,6 @@ internal sealed class NodeConnections : IDisposable
     private readonly TokenSource token;
     private readonly bool isBlocking;
     private readonly Lazy<NodeConnections> blocking;
-    private volatile int commandVersion;
 
     public NodeConnections(ClientSettings settings, ILogger? logger = null, ClientRuntime? runtime = null)
     {
@@ -56,9 +55,6 @@ internal sealed class NodeConnections : IDisposable
     public SeenRevision Seen { get; }
 
     public AccessMonitor Access { get; }
-
-    /// <summary>The cluster's command version, by the latest answer to a write; 0 if that answer did not say.</summary>
-    public int CommandVersion => commandVersion;
 
     public ClusterIdPoll ClusterIdPoll { get; } = new();
 
@@ -130,7 +126,6 @@ internal sealed class NodeConnections : IDisposable
             var isAccepted = await Seen.AcceptAsync(response, after, cancellation).ConfigureAwait(false);
             if (isAccepted)
             {
-                LearnCommandVersion(request, response);
                 return response;
             }
         }
@@ -173,7 +168,7 @@ internal sealed class NodeConnections : IDisposable
         var answer = new NodeAnswer(status, revision, default)
         {
             TimeToLive = TimeToLiveOf(response),
-            CommandVersion = CommandVersionOf(response),
+            CommandVersion = SeenRevision.Read(response, CommandVersionHeader),
         };
         if (response.StatusCode is HttpStatusCode.NoContent or HttpStatusCode.NotModified)
         {
@@ -199,9 +194,6 @@ internal sealed class NodeConnections : IDisposable
     private static TimeSpan? TimeToLiveOf(HttpResponseMessage response) => response.Headers.NonValidated.Contains(TimeToLiveHeader)
         ? RequestText.TimeToLiveOf(1000.0 * SeenRevision.Read(response, TimeToLiveHeader))
         : null;
-
-    private static int CommandVersionOf(HttpResponseMessage response) =>
-        (int)Math.Min(SeenRevision.Read(response, CommandVersionHeader), int.MaxValue);
 
     /// <summary>Returns 0 if the tag is no revision. A proxy that compresses an answer makes its tag weak.</summary>
     private static long RevisionOf(ReadOnlySpan<char> tag)
@@ -229,15 +221,6 @@ internal sealed class NodeConnections : IDisposable
         return exception;
     }
 
-    private void LearnCommandVersion(NodeRequest request, HttpResponseMessage response)
-    {
-        var isTold = request.Key is not null && (request.Idempotency is not null || request.BatchSize > 0);
-        if (isTold && response.IsSuccessStatusCode)
-        {
-            commandVersion = CommandVersionOf(response);
-        }
-    }
-
     /// <summary>Asks a discovered address for its cluster. If that fails, the exception says that the caller's request is unsent.</summary>
     private async Task ProveAsync(NodeEndpoint node, TimeSpan timeout, CancellationToken cancellation)
     {
@@ -246,9 +229,10 @@ internal sealed class NodeConnections : IDisposable
         {
             using var message = new NodeMessage(node, NodeRequest.Cluster, token.Header, id);
             var response = await ExchangeAsync(message, id, timeout, cancellation).ConfigureAwait(false);
-            var proof = new ClusterProof(id, node.Breaks, Runtime.Clock.GetTimestamp(), IsGuarded: ClusterOf(response) is not null);
-            var answer = await ReadAsync(response, cancellation).ConfigureAwait(false);
-            if (!proof.IsGuarded && answer.AsCluster()?.ClusterId != id)
+            var proof = new ClusterProof(id, node.Breaks);
+            var namesCluster = ClusterOf(response) is not null;
+            await ReadAsync(response, cancellation).ConfigureAwait(false);
+            if (!namesCluster)
             {
                 throw new IOException("the node there does not show that it belongs to this cluster");
             }
@@ -273,7 +257,6 @@ internal sealed class NodeConnections : IDisposable
     {
         var node = message.Node;
         var before = node.Cluster.Id;
-        var mustNameCluster = message.ReliesOnProof && node.Proof is { IsGuarded: true };
         if (isBlocking)
         {
             message.Options.Set(BlockingHandler.TimeLimit, timeout);
@@ -292,7 +275,7 @@ internal sealed class NodeConnections : IDisposable
         }
 
         var named = ClusterOf(response);
-        var isUnproven = mustNameCluster && named is null;
+        var isUnproven = message.ReliesOnProof && named is null;
         if (isUnproven)
         {
             node.OnBreak();

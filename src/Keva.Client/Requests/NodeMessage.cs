@@ -89,11 +89,6 @@ internal sealed class NodeMessage : HttpRequestMessage
             headers.TryAddWithoutValidation("If-None-Match", Quoted(known));
         }
 
-        if (request.FollowsAllGroups)
-        {
-            headers.TryAddWithoutValidation("Keva-Groups", "all");
-        }
-
         if (request.KeepsMoment)
         {
             headers.TryAddWithoutValidation("Keva-Keep-Moment", "true");

@@ -53,9 +53,6 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     /// <summary>The right that a refusal should name, if this request only prepares another one.</summary>
     public string? NeededRight { get; init; }
 
-    /// <summary>For a watch: whether the client can follow several Raft groups.</summary>
-    public bool FollowsAllGroups { get; init; }
-
     /// <summary>Whether the answer is a stream of events that may stay open for ever.</summary>
     public bool IsEndless { get; init; }
 

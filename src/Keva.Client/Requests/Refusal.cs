@@ -42,9 +42,9 @@ internal sealed record Refusal(int Status, string Code, string Message)
                 return new Refusal(status, code, message)
                 {
                     Right = error.Right,
-                    Reason = error.Reason ?? OlderErrors.ReasonOf(error),
-                    Progress = error.Progress ?? OlderErrors.ProgressOf(error),
-                    Quota = error.Quota ?? OlderErrors.QuotaOf(error),
+                    Reason = error.Reason,
+                    Progress = error.Progress,
+                    Quota = error.Quota,
                 };
             }
         }

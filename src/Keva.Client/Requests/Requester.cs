@@ -51,9 +51,6 @@ internal sealed record Requester
 
     public AccessMonitor Access => connections.Access;
 
-    /// <inheritdoc cref="NodeConnections.CommandVersion"/>
-    public int CommandVersion => connections.CommandVersion;
-
     /// <inheritdoc cref="ExpectedCluster.Id"/>
     public string? KnownClusterId => Ring.Cluster.Id;
 

@@ -84,7 +84,7 @@ internal sealed class VersionRequests(Requester requester)
     private async Task<HistoryMessage> ReadAsync(string query, CancellationToken cancellation)
     {
         var request = new NodeRequest("history", HttpMethod.Get, "/v1/storage/history?" + query);
-        var answer = await requester.AskNewRouteAsync(request, "keeps no versions of keys", cancellation).ConfigureAwait(false);
+        var answer = await requester.AskAsync(request, cancellation).ConfigureAwait(false);
         return KevaJson.Read(answer.Body.Span, KevaJson.Default.HistoryMessage);
     }
 }

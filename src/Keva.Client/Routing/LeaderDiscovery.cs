@@ -107,14 +107,8 @@ internal sealed class LeaderDiscovery(NodeRing nodes, MemberDiscovery? members, 
     /// <summary>Returns whether the layout or a leader has changed.</summary>
     private async Task<bool> ReadLayoutAsync(NodeEndpoint node)
     {
-        var message = await connections.TryAskAsync(node, Request, Timeout, static answer => answer.Status switch
-        {
-            200 => KevaJson.Read(answer.Body.Span, ApiJson.Default.SpreadModel),
-
-            // The node runs an older release.
-            404 => SpreadModel.None,
-            _ => null,
-        }).ConfigureAwait(false);
+        var message = await connections.TryAskAsync(node, Request, Timeout, static answer =>
+            answer.Status == 200 ? KevaJson.Read(answer.Body.Span, ApiJson.Default.SpreadModel) : null).ConfigureAwait(false);
         if (message is null)
         {
             return false;

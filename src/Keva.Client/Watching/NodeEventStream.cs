@@ -121,8 +121,7 @@ internal sealed class NodeEventStream<T>(Requester asker, JsonTypeInfo<T> type) 
 
     /// <summary>
     /// Ends a quiet stream if its node cannot serve requests and another node can. An open connection does not prove that the node can
-    /// serve requests: a node that hangs keeps its connections open, and so does a node of release 0.5 that is cut off. A stream also
-    /// follows the client back to a given address.
+    /// serve requests: a node that hangs keeps its connections open. A stream also follows the client back to a given address.
     /// </summary>
     private async Task MonitorAsync(NodeEndpoint node, IdleTimeoutStream stream, CancellationTokenSource end)
     {

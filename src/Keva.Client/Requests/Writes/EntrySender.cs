@@ -10,11 +10,6 @@ internal sealed class EntrySender(Requester requester, KeyGroup? group)
 {
     public const string Path = "/v1/storage/writes";
 
-    private const int MinCommandVersion = 16;
-
-    /// <summary>The client must know this beforehand: an older node could not tell what became of an attempt without an answer.</summary>
-    public bool IsSupported => requester.CommandVersion >= MinCommandVersion;
-
     public RefusalPause Pause { get; } = new(requester.Clock);
 
     /// <summary>Whether the cluster may serve some calls of a refused batch, if each call comes as a transaction of its own.</summary>

@@ -8,7 +8,7 @@ namespace Keva.Client.Requests.Writes;
 /// </summary>
 internal sealed class LineSender(Requester requester, KeyRequests keys, KeyGroup? group)
 {
-    /// <summary>Begins after a refusal: nodes up to 1.1.0 lack the route, and a proxy may refuse it.</summary>
+    /// <summary>Begins after a refusal, as from a proxy that does not allow the route.</summary>
     public RefusalPause Pause { get; } = new(requester.Clock);
 
     /// <summary>Never throws. The task ends with the first answers, so that a slow write does not hold up the next batch.</summary>

@@ -9,14 +9,8 @@ internal abstract class WaitingWrite(string operation, KevaTransaction transacti
     /// <summary>The bytes that the write takes in <see cref="EntryFormat"/>.</summary>
     public int Size { get; } = (int)EntryFormat.SizeOf(transaction);
 
-    /// <summary>Whether the caller has only set a key, and so may get the same revision as another caller.</summary>
-    public bool IsPlainSet { get; init; }
-
     /// <summary>False if the write would need more than one Raft group, or has no command that writes.</summary>
     public bool MayShareEntry { get; init; } = true;
-
-    /// <summary>Whether the write has missed a batch, because that batch had its key already.</summary>
-    public bool IsPostponed { get; set; }
 
     public abstract void Complete(KevaTransactionResult result);
 }

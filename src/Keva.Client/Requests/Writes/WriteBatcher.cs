@@ -6,8 +6,8 @@ namespace Keva.Client.Requests.Writes;
 
 /// <summary>
 /// Batches the writes to one Raft group. The first few writes go alone, at once. While their requests are in flight, further writes wait,
-/// and then leave together. They share one log entry if the cluster can do that (<see cref="EntrySender"/>). Otherwise plain sets become
-/// one transaction (<see cref="SetSender"/>), and the other writes share only their request (<see cref="LineSender"/>).
+/// and then leave together. They share one log entry (<see cref="EntrySender"/>). Writes that cannot do that share only their request
+/// (<see cref="LineSender"/>).
 /// </summary>
 internal sealed class WriteBatcher
 {
@@ -21,7 +21,6 @@ internal sealed class WriteBatcher
     private readonly KeyGroup? group;
     private readonly CallBatcher<WaitingWrite> queue;
     private readonly EntrySender entries;
-    private readonly SetSender sets;
     private readonly LineSender lines;
 
     // Requests that end together would otherwise split the waiting calls among them.
@@ -34,7 +33,6 @@ internal sealed class WriteBatcher
         this.group = group;
         queue = new CallBatcher<WaitingWrite>(TakeBatch, SendAsync, requester.Clock, group) { HasSlowCalls = true };
         entries = new EntrySender(requester, group);
-        sets = new SetSender(requester, group, postpone: queue.Add);
         lines = new LineSender(requester, keys, group);
     }
 
@@ -42,8 +40,7 @@ internal sealed class WriteBatcher
 
     public Task<long> SetAsync(string key, ReadOnlyMemory<byte> value, TimeSpan? ttl, CancellationToken cancellation)
     {
-        var hasForm = entries.IsSupported ? !lines.Pause.IsOn : !sets.Pause.IsOn;
-        if (!hasForm || !IsValidSet(key, ttl) || value.Length > MaxValueBytes)
+        if (lines.Pause.IsOn || !IsValidSet(key, ttl) || value.Length > MaxValueBytes)
         {
             return keys.SetAsync(key, value, ttl, cancellation);
         }
@@ -54,10 +51,7 @@ internal sealed class WriteBatcher
         }
 
         var set = KevaCommand.SetWithoutCopy(key, value, ttl);
-        return Enqueue(new WaitingWrite<long>("set", new() { Then = [set] }, static result => result.Revision, Alone, Now, cancellation)
-        {
-            IsPlainSet = true,
-        });
+        return Enqueue(new WaitingWrite<long>("set", new() { Then = [set] }, static result => result.Revision, Alone, Now, cancellation));
 
         Task<long> Alone(WaitingWrite write) => keys.SetAsync(key, value, ttl, cancellation, write);
     }
@@ -152,9 +146,8 @@ internal sealed class WriteBatcher
     /// <summary>An invalid call goes alone, and gets its error there.</summary>
     private static bool IsValid(string key, TimeSpan? ttl) => EntryFormat.CanWrite(key) && (ttl is null || EntryFormat.CanWrite(ttl.Value));
 
-    /// <summary>An older cluster may refuse to keep a time to live. That refusal must not concern the other sets of a batch.</summary>
-    private bool IsValidSet(string key, TimeSpan? ttl) =>
-        ttl == KevaClient.KeepTimeToLive ? entries.IsSupported && EntryFormat.CanWrite(key) : IsValid(key, ttl);
+    private static bool IsValidSet(string key, TimeSpan? ttl) =>
+        ttl == KevaClient.KeepTimeToLive ? EntryFormat.CanWrite(key) : IsValid(key, ttl);
 
     private bool MayWait(string key, TimeSpan? ttl) => !lines.Pause.IsOn && IsValid(key, ttl);
 
@@ -190,13 +183,6 @@ internal sealed class WriteBatcher
 
     private Task SendAsync(List<WaitingWrite> writes)
     {
-        if (!entries.IsSupported)
-        {
-            var plainSets = writes.FindAll(static write => write.IsPlainSet);
-            var others = writes.FindAll(static write => !write.IsPlainSet);
-            return Task.WhenAll(sets.SendAsync(plainSets), SendLinesAsync(others));
-        }
-
         if (entries.Pause.IsOn)
         {
             return SendLinesAsync(writes);

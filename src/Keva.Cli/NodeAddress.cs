@@ -65,10 +65,7 @@ internal sealed record NodeAddress(Uri Url, string Source)
     /// and port do not form a valid address, or if the token would have to leave HTTPS.
     /// </summary>
     /// <param name="httpAddress">The member's host and port.</param>
-    /// <param name="tls">
-    /// Whether the member accepts TLS, plain HTTP or both; null if this node does not know, or runs an older release that does not report
-    /// the TLS mode.
-    /// </param>
+    /// <param name="tls">Whether the member accepts TLS, plain HTTP or both; null if this node does not know.</param>
     /// <param name="clusterId">The member's cluster. A node of another cluster then refuses all requests. Null accepts any.</param>
     public NodeAddress? ForMember(string httpAddress, string? tls, string? clusterId = null) =>
         MemberDiscovery.UrlOf(httpAddress, tls, needsHttps: Url.Scheme == Uri.UriSchemeHttps) is { } url
@@ -80,7 +77,7 @@ internal sealed record NodeAddress(Uri Url, string Source)
         ? $"{httpAddress} has no TLS, and keva never leaves HTTPS; to ask the members, give an address with http://"
         : $"'{httpAddress}' is no address";
 
-    /// <summary>Nodes up to 1.1.0 refuse no request for another cluster, so check the id in their answer, too.</summary>
+    /// <summary>A node that is in no cluster refuses no request, so check the id in the answer, too.</summary>
     /// <exception cref="KevaException">Another cluster has this member's address.</exception>
     public void CheckCluster(string? answeredId)
     {

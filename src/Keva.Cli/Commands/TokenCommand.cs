@@ -248,7 +248,7 @@ internal static class TokenCommand
         node.AddTo(command);
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
-            var own = await ReadOwnAsync(connection, cancellation);
+            var own = await connection.GetAsync("/v1/token", ApiJson.Default.OwnTokenModel, cancellation);
             var expiry = own.Expires is { } end
                 ? string.Create(CultureInfo.InvariantCulture, $"{end.UtcDateTime:yyyy-MM-dd HH:mm} UTC{ExpiryOf(own.Ttl, ", in ")}")
                 : "never";
@@ -258,18 +258,6 @@ internal static class TokenCommand
             return ExitCode.Ok;
         }));
         return command;
-    }
-
-    private static async Task<OwnTokenModel> ReadOwnAsync(NodeConnection connection, CancellationToken cancellation)
-    {
-        try
-        {
-            return await connection.GetAsync("/v1/token", ApiJson.Default.OwnTokenModel, cancellation);
-        }
-        catch (KevaException exception) when (exception.Code == "not_found")
-        {
-            throw new KevaException("upgrade_needed", "The node runs a release that cannot show a token.") { Status = exception.Status };
-        }
     }
 
     private static string ExpiryOf(long? timeToLive, string before)
@@ -326,7 +314,7 @@ internal static class TokenCommand
                 }
                 else
                 {
-                    rights = (await connection.GetAsync(Path, ApiJson.Default.TokensModel, cancellation)).Anonymous ?? [];
+                    rights = (await connection.GetAsync(Path, ApiJson.Default.TokensModel, cancellation)).Anonymous;
                 }
 
                 output.Print(

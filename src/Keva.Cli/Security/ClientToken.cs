@@ -89,8 +89,8 @@ internal static class ClientToken
     }
 
     /// <summary>
-    /// An unusable file is only a warning. Release 1.1 ignored the variable, so a script may set it for an application, and then run the
-    /// command that fills the file.
+    /// An unusable file is only a warning, because a script may set the variable for an application, and then run the command that fills
+    /// the file.
     /// </summary>
     private static string? ReadFileOfVariable()
     {

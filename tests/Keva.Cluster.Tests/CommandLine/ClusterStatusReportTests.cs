@@ -2,6 +2,7 @@ using Keva.Api;
 using Keva.Cli;
 using Keva.Cli.Commands.Cluster;
 using Keva.Client.Operations;
+using Keva.Store.Commands;
 
 namespace Keva.Cluster.Tests.CommandLine;
 
@@ -33,10 +34,9 @@ public sealed class ClusterStatusReportTests
     [Fact]
     public void A_stop_is_safe_only_if_every_space_survives_it()
     {
-        var answers = Answers("host1", "host2", "host3").ToArray();
-        var well = ReportOf(ModelOf("host2", "host1"), answers, Space(hasQuorum: true, survives: 1, ["host1", "host2", "host3"]));
-        var weak = ReportOf(ModelOf("host2", "host1"), answers, Space(hasQuorum: true, survives: 0, ["host3"], "host3 does not answer"));
-        var unknown = ReportOf(ModelOf("host2", "host1"), answers, Space(hasQuorum: null, survives: 0, []));
+        var well = ReportWithSpace(new() { Whole = 1, Spare = 1 });
+        var weak = ReportWithSpace(new() { Spare = 0, Needed = ["host1", "host2"] }, "host3 does not answer");
+        var unknown = ReportWithSpace(new() { Unknown = 1, Spare = 0, Needed = ["host1", "host2", "host3"] });
 
         Assert.Equal((true, "safe: stopping any one at a time"), (well.IsHealthy, Assert.Single(well.Advice)));
         Assert.Equal((false, "until then, do not stop host1 or host2"), (weak.IsHealthy, weak.Advice.Last()));
@@ -46,15 +46,21 @@ public sealed class ClusterStatusReportTests
         Assert.Contains("\"survives\": 0", JsonOf(unknown), StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void One_unusable_certificate_makes_every_stop_unsafe(bool isOfOlderRelease)
+    [Fact]
+    public void A_healthy_cluster_below_the_latest_command_version_gets_the_advice_to_upgrade()
+    {
+        var leader = ModelOf("host2", "host2") with { CommandVersion = CommandVersions.Latest - 1 };
+
+        var report = ReportOf(leader, [Answer("host2", leader), .. Answers("host1", "host3")]);
+
+        Assert.EndsWith("run keva cluster upgrade", report.Advice.Last(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void One_unusable_certificate_makes_every_stop_unsafe()
     {
         var own = WithHealth("host3", "host2");
-        var answer = isOfOlderRelease
-            ? Answer("host3", own) with { Warnings = [new WarningModel("certificate_unusable", Since: null, "", Hint: null)] }
-            : Answer("host3", own with { Health = own.Health! with { CertificateUnusable = true } });
+        var answer = Answer("host3", own with { Health = own.Health with { CertificateUnusable = true } });
 
         var report = ReportOf(ModelOf("host2", "host1"), [.. Answers("host1", "host2"), answer]);
 
@@ -176,12 +182,10 @@ public sealed class ClusterStatusReportTests
         Assert.Equal(["wait until host3 is ready", "until then, do not stop host1 or host2"], report.Advice);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Status_advises_against_a_stop_while_a_voter_has_a_full_disk(bool isOldRelease)
+    [Fact]
+    public void Status_advises_against_a_stop_while_a_voter_has_a_full_disk()
     {
-        ClusterModel By(string name) => isOldRelease ? ModelOf("host2", name) : WithHealth(name, "host2");
+        static ClusterModel By(string name) => WithHealth(name, "host2");
         var full =
             Answer("host3", By("host3")) with { Warnings = [new WarningModel("disk_full", Since: null, "the disk is full", Hint: null)] };
 
@@ -315,19 +319,20 @@ public sealed class ClusterStatusReportTests
     private static ClusterModel WithHealth(string by, string leader, string? silent = null)
     {
         var model = ModelOf(leader, by, failed: silent is null ? [] : [silent]);
-        return model with
-        {
-            Health = new HealthModel(
-                leader, Voters: 3, Serving: 3, Needed: 2, Survives: 1, HasQuorum: true, MayStop: [], BrokenLinks: [], "", [], []),
-            Members = [.. model.Members.Select(member => member with { Standing = member.Name == silent ? "silent" : "serves" })],
-        };
+        return model with { Health = model.Health with { JudgedBy = leader } };
     }
 
-    private static ClusterStatusReport ReportOf(ClusterModel seen, IEnumerable<MemberAnswer> answers, params KevaSpace[] spaces) =>
-        new(seen, [.. answers], new SpaceSurvey(spaces));
+    private static ClusterStatusReport ReportOf(ClusterModel seen, IEnumerable<MemberAnswer> answers) =>
+        new(seen, [.. answers], new SpaceSurvey([]));
 
-    private static KevaSpace Space(bool? hasQuorum, int survives, string[] mayStop, params string[] problems) =>
-        new("cache/", ["host1", "host2", "host3"]) { Health = new KevaSpaceHealth(hasQuorum, survives, mayStop, "so it does", problems) };
+    /// <summary>The report of a healthy cluster with one space.</summary>
+    private static ClusterStatusReport ReportWithSpace(SpaceSummary summary, params string[] problems)
+    {
+        var seen = ModelOf("host2", "host1");
+        KevaSpace space = new("cache/", ["host1", "host2", "host3"]) { Health = new KevaSpaceHealth(true, 0, [], "so it does", problems) };
+        seen = seen with { Health = seen.Health with { Spaces = summary with { Count = 1 } } };
+        return new(seen, [.. Answers("host1", "host2", "host3")], new SpaceSurvey([space]));
+    }
 
     private static IEnumerable<MemberAnswer> Answers(params string[] names) => names.Select(name => Answer(name, ModelOf("host2", name)));
 
@@ -337,8 +342,8 @@ public sealed class ClusterStatusReportTests
 
     private static ClusterModel ModelOf(string? leader, string by, string[]? failed = null) => new(
         "demo", leader, Term: 5, CommitIndex: 1100, AppliedIndex: 1100, "00000000000000aa", by, Ready: true, NotReadyReason: null,
-        CommandVersion: null,
-        UpgradeWaitsFor: null,
+        CommandVersions.Latest,
+        UpgradeWaitsFor: [],
         [
             .. Enumerable.Range(1, 3).Select(number => $"host{number}").Select((name, i) => new ClusterMemberModel(
                 $"{i}",
@@ -350,9 +355,12 @@ public sealed class ClusterStatusReportTests
                 1100,
                 1100,
                 failed?.Contains(name) == true ? null : $"{One}@1024",
-                "0.1.0")),
+                "0.1.0",
+                Standing: failed?.Contains(name) == true ? "silent" : "serves")),
         ],
-        Health: null);
+        new HealthModel(null, Voters: 3, Serving: 3, Needed: 2, Survives: 1, HasQuorum: true, MayStop: [], BrokenLinks: [], "", [], []),
+        NodeId: by,
+        FullVoters: []);
 
     private static ClusterModel WithHash(ClusterModel model, string name, string? hash) =>
         model with { Members = [.. model.Members.Select(member => member.Name == name ? member with { StateHash = hash } : member)] };

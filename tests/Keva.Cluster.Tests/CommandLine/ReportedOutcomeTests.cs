@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
+using Keva.Cluster.Tests.Verification;
 
 namespace Keva.Cluster.Tests.CommandLine;
 
@@ -38,24 +39,6 @@ public sealed class ReportedOutcomeTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_read_only_transaction_does_not_raise_the_command_version()
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting]);
-        var client = cluster.Nodes[0].Client;
-        await client.SetAsync("k", "v");
-        var before = await VersionAsync();
-
-        var answer = await client.SendAsync(
-            HttpMethod.Post, "/v1/storage/txn", """{"if":[{"key":"k","version":1}],"then":[{"cmd":"get","key":"k"}]}"""u8.ToArray());
-
-        Assert.True(answer.Json.GetProperty("succeeded").GetBoolean(), answer.ToString());
-        Assert.Equal(before, await VersionAsync());
-
-        async Task<int> VersionAsync() =>
-            (await client.SendAsync(HttpMethod.Get, "/v1/cluster")).Json.GetProperty("command_version").GetInt32();
-    }
-
-    [Fact]
     public async Task A_dry_run_estimates_the_bytes_to_move_and_a_restore_suggests_the_spread_rules_of_the_backup()
     {
         const int Half = 1_500;
@@ -80,17 +63,28 @@ public sealed class ReportedOutcomeTests(ITestOutputHelper output)
     [Fact]
     public async Task The_spread_command_fails_if_unspread_cancels_its_move()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
+        await node.Client.SetAsync("k", "v");
+        var (begun, cancelled, puts) = (new TaskCompletionSource(), new TaskCompletionSource(), 0);
 
-        // In this cluster, a key of a session keeps the move from ending.
-        var session = await node.Client.SendAsync(HttpMethod.Post, "/v1/sessions", """{"ttl":"5m"}"""u8.ToArray());
-        var path = $"{NodeClient.PathOf("k")}?session={session.Json.GetProperty("id").GetString()}";
-        Assert.True((await node.Client.SendAsync(HttpMethod.Put, path, "v"u8.ToArray())).IsSuccess);
-        var spreading = node.OperateAsync("spread", "--force", "--yes");
-        await Eventually.BecomesTrueAsync(node.IsMovingAsync, "the move has begun");
+        // The first PUT asks for the plan, and the second one begins the move. The command then learns nothing until the cancellation.
+        await using var proxy = new TamperingProxy(node, async (request, forward) =>
+        {
+            await (begun.Task.IsCompleted ? cancelled.Task : Task.CompletedTask);
+            var answer = await forward();
+            if (request.Method == "PUT" && ++puts == 2)
+            {
+                begun.SetResult();
+            }
+
+            return answer;
+        });
+        var spreading = KevaProcess.RunAsync("spread", "--force", "--yes", "--address", proxy.Url);
+        await begun.Task.WaitAsync(Eventually.Deadline);
 
         await node.DoAsync("unspread", "--yes");
+        cancelled.SetResult();
 
         var result = await spreading;
         Assert.True(result.ExitCode == 1 && result.Errors.Contains("called this move off", StringComparison.Ordinal), result.Output);

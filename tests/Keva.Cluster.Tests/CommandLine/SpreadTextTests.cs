@@ -15,7 +15,7 @@ public sealed class SpreadTextTests
         var plan = JsonSerializer.Deserialize(
             """
             {"dry_run":true,"changes":true,"parts":9,"replicas":3,"keys_to_move":1000000,"bytes_to_move":123456789,
-             "kept":[{"prefix":"app/","reason":"watches","keys":12,"bytes":1234}],"counted_seconds":3600,"uncounted":["host3"],
+             "kept":[{"prefix":"app/","reason":"sessions","keys":12,"bytes":1234}],"counted_seconds":3600,"uncounted":["host3"],
              "nodes":[{"name":"host1","bytes_before":100,"bytes_after":40,"max_bytes":1000},{"name":"host2","bytes_before":7}],
              "failures_survived_before":2,"failures_survived_after":1}
             """,
@@ -28,16 +28,13 @@ public sealed class SpreadTextTests
             The cluster keeps serving meanwhile, and the keys keep their revisions and deadlines.
 
             Each further node adds room. Write throughput rises if there are hundreds of concurrent callers.
-            For spread keys, you lose:
-            - atomic deletes of a prefix, and writing transactions over several keys
-            - keys that end with a session
-            - access for etcd's clients
-            To keep all but etcd's clients working, first upgrade all nodes, and run 'keva cluster upgrade'.
-            'keva unspread' brings these features back. But the nodes can never again be downgraded to an older release.
+            Transactions over several parts, prefix deletes and keys of sessions keep working.
+            But they get slower, need the main group, and gain nothing from further nodes.
+            etcd's clients lose access to spread keys. 'keva unspread' brings the keys back.
 
             These prefixes stay in the main group, where everything works as fast as before:
             prefix  keys  size     reason
-            app/    12    1.2 KiB  a program watches these keys, and a member is down or runs an older release
+            app/    12    1.2 KiB  a program ties these keys to sessions
 
             The nodes have counted for 60 minutes how programs use the keys. If a program runs less often, name its prefix with --keep.
             The plan lacks the counts of host3.
@@ -48,7 +45,7 @@ public sealed class SpreadTextTests
 
             All keys stay available with 1 failed node, instead of 2 now. With --replicas 5, they stay available with 2.
             """.ReplaceLineEndings("\n"),
-            SpreadPlanText.FormatSpread(plan, "", together: null));
+            SpreadPlanText.FormatSpread(plan, ""));
     }
 
     [Theory]

@@ -88,7 +88,7 @@ public sealed class PlusInQueryTests(ITestOutputHelper output)
         Assert.Equal(WithPlus, Assert.Single(await keva.ListAsync("c+d/").ToListAsync()).Key);
         Assert.Single(await keva.GetHistoryAsync(WithPlus).ToListAsync());
         Assert.Single(await keva.GetPrefixHistoryAsync("c+d/").ToListAsync());
-        Assert.NotEmpty(await keva.GetCursorAsync("c+d/"));
+        Assert.Equal(WithPlus, (await keva.WatchAsync("c+d/", since: 0).FirstAsync()).Key);
         Assert.Equal(WithPlus, (await node.DoAsync("kv", "list", "c+d/")).Trim());
         Assert.Equal(1, await keva.DeletePrefixAsync("c+d/"));
         await node.DoAsync("kv", "versions", "drop", "c+d/");

@@ -66,9 +66,22 @@ public sealed class WatchTests(ITestOutputHelper output)
         await keva.SetAsync("a", "1");
 
         var session = (await node.SendAsync(HttpMethod.Post, "/v1/sessions")).Json.GetProperty("id").GetString();
-        Assert.Equal((await node.GetAsync("a")).Headers["Keva-Revision"], await keva.GetCursorAsync(""));
+        Assert.Equal((await node.GetAsync("a")).Headers["Keva-Revision"], await FirstIdAsync());
         await node.SendAsync(HttpMethod.Delete, $"/v1/sessions/{session}");
-        Assert.Equal((await node.GetAsync("a")).Headers["Keva-Revision"], await keva.GetCursorAsync(""));
+        Assert.Equal((await node.GetAsync("a")).Headers["Keva-Revision"], await FirstIdAsync());
+
+        async Task<string> FirstIdAsync()
+        {
+            using var http = new HttpClient();
+            using var events = new StreamReader(await http.GetStreamAsync(new Uri($"{cluster.Nodes[0].Url}/v1/storage/watch")));
+            while (true)
+            {
+                if ((await events.ReadLineAsync())!.Split(": ") is ["id", var id])
+                {
+                    return id;
+                }
+            }
+        }
     }
 
     [Fact]

@@ -63,8 +63,12 @@ public sealed class RestartRulesTests
         [
             .. states.Select(node => new ClusterMemberModel(
                 node.Name, node.Name, $"{node.Name}:3700", $"{node.Name}:3800", node.Name == "b" ? "leader" : "voter",
-                node.State == 'd' ? "failed" : "up", 9, 9, null, "1.0.0")),
+                node.State == 'd' ? "failed" : "up", 9, 9, null, "1.0.0", Standing: node.State == 'd' ? "silent" : "serves")),
         ];
+        var health = new HealthModel("b", Voters: 0, Serving: 0, Needed: 0, Survives: 0, HasQuorum: null, [], [], "", [], [])
+        {
+            Spaces = lagging is null ? null : new() { Count = 1, Needed = [.. states.Select(node => node.Name).Except([lagging])] },
+        };
         MemberAnswer[] answers =
             [.. states.Select(node => new MemberAnswer(node.Name, node.State == 'd' ? null : ViewOf(node.Name, node.State), null, []))];
         KevaSpace[] spaces = lagging is null
@@ -74,6 +78,6 @@ public sealed class RestartRulesTests
 
         ClusterModel ViewOf(string name, char state) => new(
             "demo", "b", Term: 5, CommitIndex: 9, AppliedIndex: 9, "00000000000000aa", name, Ready: state == 'u', NotReadyReason: null,
-            version, UpgradeWaitsFor: null, members, Health: null);
+            version, UpgradeWaitsFor: [], members, health, NodeId: name, FullVoters: []);
     }
 }

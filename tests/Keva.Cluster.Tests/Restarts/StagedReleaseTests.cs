@@ -8,12 +8,12 @@ namespace Keva.Cluster.Tests.Restarts;
 
 public sealed class StagedReleaseTests : IDisposable
 {
-    private const string Reporting = "#!/bin/sh\necho reporting\n";
-    private const string Silent = "#!/bin/sh\necho silent\n";
+    private const string NewProgram = "#!/bin/sh\necho new\n";
+    private const string OldProgram = "#!/bin/sh\necho old\n";
 
     // Neither unit is that of a real release, so only the files can show that they are unedited.
-    private static readonly string ReportingUnit = TestArchive.TodaysUnit + "Alias=kv.service\n";
-    private static readonly string SilentUnit = ReportingUnit.Replace("Type=notify", "Type=exec", StringComparison.Ordinal);
+    private static readonly string NewUnit = TestArchive.TodaysUnit + "Alias=kv.service\n";
+    private static readonly string OldUnit = TestArchive.TodaysUnit + "Alias=old.service\n";
 
     private readonly TemporaryDirectory directory = new();
 
@@ -28,8 +28,8 @@ public sealed class StagedReleaseTests : IDisposable
     [FactOnLinux]
     public async Task An_archive_that_is_cut_anywhere_or_has_a_changed_byte_changes_nothing()
     {
-        Install(Silent, SilentUnit);
-        var archive = TestArchive.WriteScript(directory.Path, "new", Reporting, ReportingUnit);
+        Install(OldProgram, OldUnit);
+        var archive = TestArchive.WriteScript(directory.Path, "new", NewProgram, NewUnit);
         var whole = await File.ReadAllBytesAsync(archive);
         byte[][] damaged =
             [[], whole[..540], whole[..(whole.Length / 2)], whole[..^1], [.. whole[..2000], (byte)~whole[2000], .. whole[2001..]]];
@@ -44,32 +44,24 @@ public sealed class StagedReleaseTests : IDisposable
     [FactOnLinux]
     public async Task A_program_that_does_not_run_on_this_machine_changes_nothing()
     {
-        Install(Silent, SilentUnit);
+        Install(OldProgram, OldUnit);
 
-        await AssertRefusedAsync(TestArchive.WriteScript(directory.Path, "foreign", "\0for another processor", ReportingUnit));
-        await AssertRefusedAsync(TestArchive.WriteScript(directory.Path, "failing", "#!/bin/sh\nexit 1\n", ReportingUnit));
+        await AssertRefusedAsync(TestArchive.WriteScript(directory.Path, "foreign", "\0for another processor", NewUnit));
+        await AssertRefusedAsync(TestArchive.WriteScript(directory.Path, "failing", "#!/bin/sh\nexit 1\n", NewUnit));
     }
 
     [FactOnLinux]
-    public Task An_upgrade_replaces_the_program_before_the_unit_and_can_be_repeated_after_a_failure() =>
-        AssertReplacedAsync((Silent, SilentUnit), (Reporting, ReportingUnit));
-
-    [FactOnLinux]
-    public Task The_way_back_replaces_the_unit_before_the_program_and_can_be_repeated_after_a_failure() =>
-        AssertReplacedAsync((Reporting, ReportingUnit), (Silent, SilentUnit));
-
-    private async Task AssertReplacedAsync((string Program, string Unit) from, (string Program, string Unit) to)
+    public async Task An_upgrade_replaces_the_program_and_the_unit_and_can_be_repeated_after_a_failure()
     {
-        Install(from.Program, from.Unit);
-        var archive = TestArchive.WriteScript(directory.Path, "next", to.Program, to.Unit);
+        Install(OldProgram, OldUnit);
+        var archive = TestArchive.WriteScript(directory.Path, "next", NewProgram, NewUnit);
         using var running = File.OpenText(Path.Combine(Target, "keva"));
 
-        // While systemd may have either unit in its memory, the program must be the one that suits both.
         using (var first = await StagedRelease.UnpackAsync(archive, Target, CancellationToken.None))
         {
             Assert.Empty(first.FindEdits(UnitPath));
             await Assert.ThrowsAsync<IOException>(() => first.InstallAsync(UnitPath, () => throw new IOException("no reload")));
-            Assert.Equal(Reporting, Program);
+            Assert.Equal(NewProgram, Program);
         }
 
         using (var second = await StagedRelease.UnpackAsync(archive, Target, CancellationToken.None))
@@ -78,16 +70,16 @@ public sealed class StagedReleaseTests : IDisposable
             await second.InstallAsync(UnitPath, () => Task.CompletedTask);
         }
 
-        Assert.Equal((to.Program, UnitFile.ForNode(to.Unit, "db4", "db1:3700")), (Program, await File.ReadAllTextAsync(UnitPath)));
+        Assert.Equal((NewProgram, UnitFile.ForNode(NewUnit, "db4", "db1:3700")), (Program, await File.ReadAllTextAsync(UnitPath)));
         Assert.Equal(["LICENSE", "keva", "keva-backup-follow.service", "keva.service"], ListTarget());
-        Assert.Equal(from.Program, await running.ReadToEndAsync());
+        Assert.Equal(OldProgram, await running.ReadToEndAsync());
     }
 
     private async Task AssertRefusedAsync(string archive)
     {
         await Assert.ThrowsAsync<InputException>(() => StagedRelease.UnpackAsync(archive, Target, CancellationToken.None));
         Assert.Equal(["keva", "keva.service"], ListTarget());
-        Assert.Equal(Silent, Program);
+        Assert.Equal(OldProgram, Program);
     }
 
     private string[] ListTarget() =>

@@ -44,18 +44,17 @@ public sealed class UnitFileTests
     }
 
     [FactIfCommit(CommitOf1_0)]
-    public async Task The_unit_of_1_0_0_is_recognized_without_its_template_and_awaits_no_report()
+    public async Task The_unit_of_1_0_0_is_recognized_without_its_template()
     {
         var installed = UnitFile.ForNode(await TestArchive.UnitOfAsync(CommitOf1_0), "db4", "db1:3700");
 
         Assert.Empty(UnitFile.FindEdits(installed, [Template]));
-        Assert.False(UnitFile.AwaitsReport(installed));
     }
 
     [Fact]
     public void The_unit_awaits_the_report_without_a_time_limit()
     {
-        Assert.True(UnitFile.AwaitsReport(Template));
+        Assert.Contains("Type=notify", Template.Split('\n', StringSplitOptions.TrimEntries));
         Assert.Contains("TimeoutStartSec=infinity", Template.Split('\n', StringSplitOptions.TrimEntries));
     }
 

@@ -342,7 +342,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task Verify_checks_only_the_chosen_spaces_and_leaves_their_keys_in_place()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
         foreach (var space in new[] { "app/", "cache/" })
         {
@@ -350,14 +350,15 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
             await Eventually.BecomesTrueAsync(async () => (await node.Client.SetAsync(space + "a", "1")).IsSuccess, $"{space} serves");
         }
 
-        var untouched = await RevisionOfAsync("app/");
-        var before = await RevisionOfAsync("cache/");
+        await using var keva = new KevaClient(node.Url);
+        var before = (await keva.GetAsync("cache/a"))!.Revision;
         var end = await RunUntilEnoughAsync(node, "--space", "cache/");
 
         Assert.Equal((0, ""), (end.ExitCode, end.Errors));
         Assert.Contains("not checked: app/", end.Output, StringComparison.Ordinal);
-        Assert.Equal(untouched, await RevisionOfAsync("app/"));
-        Assert.True(await RevisionOfAsync("cache/") > before + 10);
+        await keva.SetAsync("app/a", "2");
+        Assert.Equal("app/a", (await keva.WatchAsync("app/", before).FirstAsync()).Key);
+        Assert.StartsWith("cache/keva-verify/", (await keva.WatchAsync("cache/", before).FirstAsync()).Key, StringComparison.Ordinal);
         Assert.Equal(["app/a", "cache/a"], await KeysAsync(node));
         Assert.Equal(4, (await node.OperateAsync("verify", "--space", "other/")).ExitCode);
 
@@ -380,9 +381,6 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
             report.GetProperty("findings").EnumerateArray(),
             finding => Assert.StartsWith("cache/keva-verify/", finding.GetProperty("key").GetString(), StringComparison.Ordinal));
         Assert.Equal(["app/", "cache/"], report.GetProperty("spaces").EnumerateArray().Select(each => $"{each.GetProperty("prefix")}"));
-
-        async Task<long> RevisionOfAsync(string space) =>
-            (await node.Client.SendAsync(HttpMethod.Get, $"/v1/storage/keys?prefix={space}")).Revision;
     }
 
     [Theory]

@@ -8,7 +8,7 @@ internal static class BackupBuildCommand
 {
     private const string Description = """
         Writes a backup of an earlier moment. Reads the backups and the changes in a directory (see the setting backup.changes), and needs
-        no node. The result is an ordinary backup, so 'keva cluster repair' and older releases can use it.
+        no node. The result is an ordinary backup, so 'keva cluster repair' can use it.
 
         Example:
           keva backup build /backup/keva --until latest --output latest.backup

@@ -16,7 +16,7 @@ internal static class BackupCommand
 {
     private const string Description = """
         Writes a backup file with all data. The cluster keeps serving requests meanwhile. The backup includes every write that was
-        acknowledged before the backup began. It shows all data at one revision. With spaces, that needs 'keva cluster upgrade'.
+        acknowledged before the backup began. It shows all data at one revision.
         The backup contains the access tokens, and the keys with their revisions and times to live. It contains no sessions, and no keys
         that are bound to a session. An existing file is replaced only when the new backup is complete. 'keva restore' makes a new cluster
         from a backup. If a space or a part of the spread keys does not serve, the backup fails, unless you add --skip-unavailable.

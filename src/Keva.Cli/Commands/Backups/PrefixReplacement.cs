@@ -16,8 +16,6 @@ namespace Keva.Cli.Commands.Backups;
 internal sealed class PrefixReplacement(NodeConnection connection, BackupInput input, bool isConfirmed)
     : ClusterDestination(connection, RestoreForm.Replace)
 {
-    private const int NotFound = 404;
-
     /// <summary>The new file for the present keys; null to choose a name.</summary>
     public string? SavePath { get; init; }
 
@@ -25,13 +23,7 @@ internal sealed class PrefixReplacement(NodeConnection connection, BackupInput i
 
     public override async Task<IReadOnlyList<string>> FindClusterIdsAsync(CancellationToken cancellation)
     {
-        var answer = await Cluster.AskAsync(new NodeRequest("ids", HttpMethod.Get, "/v1/cluster/ids"), cancellation, expected: NotFound);
-        if (answer.Status == NotFound)
-        {
-            // Nodes up to release 1.1.0 name only their present id.
-            return [(await Cluster.ReadClusterAsync(cancellation)).ClusterId ?? ""];
-        }
-
+        var answer = await Cluster.AskAsync(new NodeRequest("ids", HttpMethod.Get, "/v1/cluster/ids"), cancellation);
         var ids = KevaJson.Read(answer.Body.Span, ApiJson.Default.ClusterIdsModel);
         return [ids.ClusterId, .. ids.FormerIds.Reverse()];
     }

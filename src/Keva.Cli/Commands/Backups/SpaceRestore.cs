@@ -7,8 +7,7 @@ namespace Keva.Cli.Commands.Backups;
 
 /// <summary>
 /// <c>keva restore --space</c>: sends the backup to a node, which replaces the space. If the node will not replace a space that serves, the
-/// command imports the keys. That happens with a node of an older release, with a token that may only write, and with a space that has
-/// keys.
+/// command imports the keys. That happens with a token that may only write, and with a space that has keys.
 /// </summary>
 internal sealed class SpaceRestore : ClusterDestination
 {

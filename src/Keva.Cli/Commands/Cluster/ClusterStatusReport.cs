@@ -5,9 +5,9 @@ using Keva.Cli.Outputs;
 using Keva.Node.Base.Text;
 using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Health;
-using Keva.Node.Hosting;
 using Keva.Node.Platform.Telemetry.Warnings;
 using Keva.Raft.Messages;
+using Keva.Store.Commands;
 
 namespace Keva.Cli.Commands.Cluster;
 
@@ -79,10 +79,10 @@ internal sealed class ClusterStatusReport
         Health = SurveyedHealth.Evaluate(basis, views, answers, hasLeader: Leader is not null, VouchedFor);
 
         // A node that is not ready may have an old table of spaces.
-        var summary = views.Where(view => view.Ready == true).OrderBy(view => view != basis)
-            .Select(view => view.Health?.Spaces)
+        var summary = views.Where(view => view.Ready).OrderBy(view => view != basis).DefaultIfEmpty(seen)
+            .Select(view => view.Health.Spaces)
             .FirstOrDefault(reported => reported is not null);
-        Overall = new OverallHealth(Health, summary ?? spaces.Summarize()) { Detours = SurveyedHealth.DetoursOf(answers) };
+        Overall = new OverallHealth(Health, summary ?? SpaceSummary.None) { Detours = SurveyedHealth.DetoursOf(answers) };
         advice = new HealthAdvice(Overall);
         Members = [.. basis.Members.Select(member => LineOf(member, answers.FirstOrDefault(answer => answer.Name == member.Name)) with
         {
@@ -254,15 +254,9 @@ internal sealed class ClusterStatusReport
                 yield return toDo;
             }
 
-            if (basis.UpgradeWaitsFor is { Count: > 0 } old && !advice.Problems.Any())
+            if (CanUpgrade)
             {
-                yield return $"start {string.Join(", ", old)} with the release of the other nodes: "
-                    + "until then, the cluster refuses conditional writes and transactions";
-            }
-
-            if (CanUpgrade && basis.CommandVersion is { } version && UpgradeAdvice.For(version) is { } upgrade)
-            {
-                yield return upgrade;
+                yield return "once you need no way back to the previous release, run keva cluster upgrade";
             }
 
             if (TlsRolloutAdvice.Advise([.. Members.Select(member => (member.Name, member.Tls))]) is { } next)
@@ -272,7 +266,8 @@ internal sealed class ClusterStatusReport
         }
     }
 
-    private bool CanUpgrade => !advice.Problems.Any() && Members.All(member => member.Version == NodeVersion.Text);
+    private bool CanUpgrade => basis.CommandVersion < CommandVersions.Latest && !advice.Problems.Any()
+        && Members.All(member => member.Version == Members[0].Version);
 
     public StatusOutput ToOutput() => new(
         Cluster: Seen.Cluster,
@@ -303,7 +298,7 @@ internal sealed class ClusterStatusReport
     {
         var view = answer?.View;
         var own = view?.Find(member.Name);
-        var applied = view?.AppliedIndex ?? own?.AppliedIndex ?? member.AppliedIndex;
+        var applied = view?.AppliedIndex ?? member.AppliedIndex;
         return new MemberStatusLine(
             member.Name,
             member.Role,

@@ -5,15 +5,14 @@ using Keva.Store.Commands;
 
 namespace Keva.Cli.Commands.Cluster;
 
-/// <summary><c>keva cluster upgrade</c>: raises the command version in advance.</summary>
+/// <summary><c>keva cluster upgrade</c>: raises the command version.</summary>
 internal static class ClusterUpgradeCommand
 {
     private const string Description = """
         Enables all features of this release. The command raises the command version, which is the format of the Raft log. Afterwards,
         no node can go back to an older release. All members must be running.
 
-        A new cluster has all features already. For a cluster that an older release has formed, 'keva cluster status' lists what this
-        command would add.
+        A new cluster has all features already. 'keva cluster status' says if a cluster needs this command.
 
         Example:
           keva cluster upgrade

@@ -21,7 +21,7 @@ internal sealed record CopyStatus(IReadOnlyList<FollowerModel> Followers, bool S
         }
     }
 
-    /// <summary>Returns null unless a member writes backups, and is new enough to know followers.</summary>
+    /// <summary>Returns null unless a member writes backups.</summary>
     public static CopyStatus? Of(IEnumerable<MemberStatusLine> members)
     {
         // A member that is not ready may not have heard the latest reports.
@@ -31,7 +31,7 @@ internal sealed record CopyStatus(IReadOnlyList<FollowerModel> Followers, bool S
             return null;
         }
 
-        var sharesDisk = Array.TrueForAll(writers, member => member.Backup!.SharesDisk == true);
+        var sharesDisk = Array.TrueForAll(writers, member => member.Backup!.SharesDisk);
         return new CopyStatus(writers[0].Backup!.Followers!, sharesDisk);
     }
 

@@ -14,7 +14,6 @@ namespace Keva.Cli.Commands.Cluster;
 internal static class SurveyedHealth
 {
     private const string DiskFull = "disk_full";
-    private const string CertificateUnusable = "certificate_unusable";
 
     /// <param name="basis">The cluster as the leader sees it; if the leader does not answer, as another node sees it.</param>
     /// <param name="views">The cluster as each answering member sees it.</param>
@@ -31,12 +30,12 @@ internal static class SurveyedHealth
         // Every member repeats what it has heard from the leader. So the leader's assessment of the members is known even if the leader
         // does not answer the CLI.
         var evaluated = views
-            .Where(view => view.Health?.JudgedBy is not null && view.Term >= basis.Term)
+            .Where(view => view.Health.JudgedBy is not null && view.Term >= basis.Term)
             .MaxBy(view => view.Term);
         var members = basis.Members.Select((member, i) =>
         {
             var answer = answers.FirstOrDefault(answer => answer.Name == member.Name);
-            var reported = evaluated is null ? LegacyStandingOf(member) : StandingOf(evaluated.Find(member.Name)?.Standing);
+            var reported = StandingOf((evaluated ?? basis).Find(member.Name)?.Standing);
             var byLeader = hasLeader ? reported : MemberStanding.Unknown;
             var line = evaluated?.Find(member.Name) ?? member;
             var part = member.IsVoter ? VotingPart.Voter : VotingPart.None;
@@ -45,10 +44,10 @@ internal static class SurveyedHealth
             {
                 Fitness = MemberFitness.FromLabel(line.Handicap, line.SyncMs),
                 Answered = answer?.View is not null,
-                HasUnusableCertificate = answer is not null && HasUnusableCertificate(answer),
+                HasUnusableCertificate = answer?.View?.Health.CertificateUnusable == true,
             }.In(Quarantine.Named(answer?.View?.Find(member.Name)?.Quarantine ?? member.Quarantine));
         }).ToArray();
-        var links = (evaluated?.Health?.BrokenLinks ?? [])
+        var links = (evaluated?.Health.BrokenLinks ?? [])
             .Select(link => members.Where(member => link.Contains(member.Name, StringComparer.Ordinal)).ToArray())
             .Where(ends => ends.Length == 2)
             .Select(ends => BrokenLink.Between(ends[0].Id, ends[1].Id));
@@ -63,14 +62,6 @@ internal static class SurveyedHealth
                 (answer, detour) => Detour.Between(answer.Name, detour.Peer, detour.Relay))
             .Distinct(),
     ];
-
-    // Nodes of older releases only warn.
-    private static bool HasUnusableCertificate(MemberAnswer answer) =>
-        answer.View?.Health?.CertificateUnusable ?? answer.Warnings.Any(warning => warning.Code == CertificateUnusable);
-
-    // Leaders of older releases report only whether a member is connected. Everything else comes from the members' own answers.
-    private static MemberStanding LegacyStandingOf(ClusterMemberModel member) =>
-        member.IsUp ? MemberStanding.Serves : MemberStanding.Silent;
 
     private static MemberStanding StandingOf(string? name) =>
         Enum.GetValues<MemberStanding>().FirstOrDefault(standing => HealthModels.NameOf(standing) == name);

@@ -25,7 +25,7 @@ internal sealed class RemoteBackupFiles(NodeConnection connection, Uri url) : IB
         }
         catch (KevaException failure)
         {
-            throw failure.Status == 404 ? new IOException("a follower needs nodes with Keva 1.2 or later") : Explain(failure);
+            throw Explain(failure);
         }
     }
 

@@ -35,7 +35,7 @@ internal static class KvCommand
 
     private const string IncrementDescription = """
         Adds to a counter atomically, and prints the new value. A counter is a 64-bit integer in decimal digits, and a missing key counts
-        as 0. The first increment in a cluster also runs 'keva cluster upgrade'.
+        as 0.
 
         Example:
           keva kv incr visits

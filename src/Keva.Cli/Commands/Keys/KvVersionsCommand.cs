@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 using Keva.Api;
-using Keva.Cli.Commands.Cluster;
 using Keva.Cli.Commands.Gossip;
 using Keva.Cli.Commands.Shell;
 using Keva.Cli.Outputs;
@@ -46,12 +45,6 @@ internal static class KvVersionsCommand
           keva kv versions purge --prefix settings/secrets/
         """;
 
-    // The command version that drops repeated values first. No node of release 1.2 can run at it.
-    private const int CommandVersionOfRepeats = 16;
-
-    private const string RepeatsPushOut =
-        "in this cluster, repeating a value pushes the key's other values out. Once all nodes run this release, run keva cluster upgrade";
-
     private const string RemainingCopies =
         "earlier backups, saved changes and exports still have the values. So do the nodes' files for a while, a node that is down until "
         + "it has caught up, and for ten minutes the answers to requests with an idempotency key";
@@ -92,11 +85,6 @@ internal static class KvVersionsCommand
                 rule,
                 CliJson.Default.KevaVersionRule,
                 Text($"{keys} keeps its last {rule.Count} versions, within {SizeText.Format(rule.MaxBytes)} for all"));
-            if (await IsOlderClusterAsync(connection, cancellation))
-            {
-                Terminal.Error(RepeatsPushOut);
-            }
-
             return ExitCode.Ok;
         }));
         return keep;
@@ -112,11 +100,6 @@ internal static class KvVersionsCommand
                 ? "no key has versions; see 'keva kv versions keep'"
                 : Columns.Align([["prefix", "per key", "versions", "used", "budget"], .. rules.Select(RowOf)]);
             output.Print(new VersionRulesOutput(rules), CliJson.Default.VersionRulesOutput, text);
-            if (rules.Count > 0 && await IsOlderClusterAsync(connection, cancellation))
-            {
-                Terminal.Error(RepeatsPushOut);
-            }
-
             return ExitCode.Ok;
         }));
         return list;
@@ -131,7 +114,7 @@ internal static class KvVersionsCommand
             var path = $"/v1/versions?prefix={Uri.EscapeDataString(parsed.GetRequiredValue(prefix))}";
             var purged = await connection.AskAsync(HttpMethod.Delete, path, ApiJson.Default.PurgedVersionsModel, cancellation);
             output.Print(purged, CliJson.Default.PurgedVersionsModel, $"dropped the rule and {Versions(purged.Purged)}");
-            await NameRemainingCopiesAsync(connection, cancellation);
+            Terminal.Error(RemainingCopies);
             return ExitCode.Ok;
         }));
         return drop;
@@ -163,7 +146,7 @@ internal static class KvVersionsCommand
                 return ExitCode.NotFound;
             }
 
-            await NameRemainingCopiesAsync(connection, cancellation);
+            Terminal.Error(RemainingCopies);
             return ExitCode.Ok;
         }));
         return purge;
@@ -181,29 +164,6 @@ internal static class KvVersionsCommand
         var word = ShellWords.Quote(named);
         return $"no rule covers {(isPrefix ? "this whole prefix" : "this key")}, so watches and reads of past revisions may still show "
             + $"earlier values. To hide them, run 'keva kv versions keep {word}', and then 'keva kv versions drop {word}'";
-    }
-
-    private static async Task NameRemainingCopiesAsync(NodeConnection connection, CancellationToken cancellation)
-    {
-        Terminal.Error(RemainingCopies);
-        if (await IsOlderClusterAsync(connection, cancellation))
-        {
-            Terminal.Error("this cluster may have nodes of release 1.2, which still show the values to watches; see keva cluster status");
-        }
-    }
-
-    private static async Task<bool> IsOlderClusterAsync(NodeConnection connection, CancellationToken cancellation)
-    {
-        try
-        {
-            var cluster = await new ClusterClient(connection).GetAsync(cancellation);
-            return cluster.CommandVersion < CommandVersionOfRepeats;
-        }
-        catch (KevaException)
-        {
-            // The command has done its work, so a missing hint must not make it fail.
-            return false;
-        }
     }
 
     private static Argument<string> PrefixArgument() => new("prefix") { Description = "the beginning of the keys, such as settings/" };

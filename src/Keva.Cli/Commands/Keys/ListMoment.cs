@@ -10,8 +10,7 @@ internal static class ListMoment
         if (range.After is null && page is { Next: not null, IsKept: false })
         {
             Terminal.Error(
-                "warning: if keys change meanwhile, the output may mix different moments. "
-                + "To show one moment, all nodes need release 2.0, and 'keva cluster upgrade' must have run");
+                "warning: if keys change meanwhile, the output may mix different moments. To show one moment, all nodes need release 2.0");
         }
     }
 }

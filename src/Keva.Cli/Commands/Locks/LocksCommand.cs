@@ -70,19 +70,12 @@ internal static class LocksCommand
     private static async Task<LockModel[]> ListAsync(NodeConnection connection, string prefix, CancellationToken cancellation)
     {
         var locks = new List<LockModel>();
-        try
+        for (var after = ""; after is not null;)
         {
-            for (var after = ""; after is not null;)
-            {
-                var path = $"/v1/locks?prefix={Uri.EscapeDataString(prefix)}&after={Uri.EscapeDataString(after)}";
-                var page = await connection.GetAsync(path, ApiJson.Default.LocksModel, cancellation);
-                locks.AddRange(page.Locks);
-                after = page.Next;
-            }
-        }
-        catch (KevaException exception) when (exception.Code == "not_found")
-        {
-            throw new KevaException("upgrade_needed", "The node runs a release that cannot show locks.") { Status = exception.Status };
+            var path = $"/v1/locks?prefix={Uri.EscapeDataString(prefix)}&after={Uri.EscapeDataString(after)}";
+            var page = await connection.GetAsync(path, ApiJson.Default.LocksModel, cancellation);
+            locks.AddRange(page.Locks);
+            after = page.Next;
         }
 
         return [.. locks.OrderBy(held => held.Name, StringComparer.Ordinal)];

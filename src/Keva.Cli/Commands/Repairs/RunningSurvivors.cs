@@ -88,13 +88,6 @@ internal sealed class RunningSurvivors(NodeAddress given)
             // This is an empty replacement of a lost node.
             return null;
         }
-        catch (KevaException exception) when (exception.Code == "not_found")
-        {
-            throw new IOException(
-                $"the node at {address.Url} has an older release, and cannot describe its replicas. Start it with this release, "
-                + "or stop it and name its directory",
-                exception);
-        }
     }
 
     // A node with much data needs minutes to load it, but holds each request for only a few seconds.

@@ -83,7 +83,7 @@ internal sealed class ClusterObserver(NodeAddress address) : IDisposable
         }
     }
 
-    /// <summary>Returns the obstacle; null if the node has the permit to stop, or runs a release without permits.</summary>
+    /// <summary>Returns the obstacle; null if the node has the permit to stop.</summary>
     public async Task<string?> TakePermitAsync(PermitWait wait, CancellationToken cancellation)
     {
         var waited = Stopwatch.StartNew();
@@ -122,7 +122,7 @@ internal sealed class ClusterObserver(NodeAddress address) : IDisposable
         }
         catch (KevaException failure)
         {
-            return new StopPermitModel(Granted: failure.Code == "not_found", RequestFailure.ReasonOf(failure));
+            return new StopPermitModel(Granted: false, RequestFailure.ReasonOf(failure));
         }
     }
 

@@ -103,10 +103,20 @@ internal sealed class RestartRun(bool isForced, TimeSpan patience)
         }
     }
 
-    /// <summary>A program refuses to form a cluster with a command version that it cannot read.</summary>
-    private static async Task RequireCommandVersionAsync(StagedRelease release, long version, CancellationToken cancellation)
+    private static async Task RequireCommandVersionAsync(ClusterStatusReport report, StagedRelease? release, CancellationToken cancellation)
     {
-        var number = version.ToString(CultureInfo.InvariantCulture);
+        if (RestartRules.FindReasonToRaiseVersion(report) is { } reason)
+        {
+            throw new InputException($"{reason}. Nothing was changed");
+        }
+
+        if (release is null)
+        {
+            return;
+        }
+
+        // A program refuses to form a cluster with a command version that it cannot read.
+        var number = report.Seen.CommandVersion.ToString(CultureInfo.InvariantCulture);
         var shown = await ChildProgram.RunAsync(
             release.Program, ["config", "show", "--set", $"cluster.command-version={number}"], cancellation);
         if (!shown.Succeeded)
@@ -133,14 +143,9 @@ internal sealed class RestartRun(bool isForced, TimeSpan patience)
             // The status asks all members, so it knows more than the node, such as the others' certificates.
             var (report, obstacle) = await cluster.WaitAsync(
                 now => RestartRules.FindReasonNotToStop(now, node) ?? refusal, refusal is null ? StopPatience : default, cancellation);
-            if (report is not null && RestartRules.FindReasonToRaiseVersion(report) is { } reason)
+            if (report is not null)
             {
-                throw new InputException($"{reason}. Nothing was changed");
-            }
-
-            if (release is not null && report?.Seen.CommandVersion is { } version)
-            {
-                await RequireCommandVersionAsync(release, version, cancellation);
+                await RequireCommandVersionAsync(report, release, cancellation);
             }
 
             return report ?? throw new IOException(

@@ -62,30 +62,25 @@ internal sealed class StagedRelease : IDisposable
             File.ReadAllText(unitPath), files.Where(File.Exists).Select(File.ReadAllText).Append(SetupTexts.UnitTemplate));
     }
 
-    /// <summary>
-    /// Replaces the program and the unit by renames. After each step, the node can start and the command can be repeated. A program that
-    /// reports its start runs under any unit, so it is installed before a unit that awaits the report, and removed after that unit.
-    /// </summary>
+    /// <summary>Renames the program and the unit into place. After each step, the node can start and the command can be repeated.</summary>
     /// <param name="unitPath">The installed unit.</param>
     /// <param name="reload">Makes systemd read the unit.</param>
     public async Task InstallAsync(string unitPath, Func<Task> reload)
     {
         var unit = UnitFile.Renew(await File.ReadAllTextAsync(unitPath), await File.ReadAllTextAsync(Template));
         string[] files = [.. Directory.GetFiles(staging).Where(file => file != Template)];
-        var isProgramFirst = UnitFile.AwaitsReport(unit);
         try
         {
             using (var next = AtomicOutputFile.Create(unitPath, isSecret: false))
             {
                 next.Content.Write(Encoding.UTF8.GetBytes(unit));
                 next.FlushContent();
-                MoveIntoPlace(isProgramFirst ? files : []);
+                MoveIntoPlace(files);
                 next.MoveIntoPlace();
                 next.FlushDirectory();
             }
 
             await reload();
-            MoveIntoPlace(isProgramFirst ? [] : files);
 
             // Until now, a repeated command needed the old template to recognize the old unit.
             MoveIntoPlace([Template]);

@@ -30,9 +30,6 @@ internal static class UnitFile
         return ForNode(template, node, join);
     }
 
-    /// <summary>Whether systemd waits for the program to report its start. Release 1.0.0 never reports.</summary>
-    public static bool AwaitsReport(string unit) => DirectivesOf(unit).Contains("Type=notify", StringComparer.Ordinal);
-
     /// <summary>
     /// Returns the names of the directives in which the unit differs from the most similar template. The result is empty if nobody has
     /// edited the unit. It has no values, because these may be secrets.

@@ -40,11 +40,6 @@ if [ $# = 1 ]; then
   fi
 fi
 
-# systemd would wait for ever for a program that does not report its start.
-if grep -qsx Type=exec "$release/keva.service"; then
-  refuse "the release is older than the 'keva init' that wrote this folder. Name the archive of the same release."
-fi
-
 # An earlier run may have moved this file.
 [ -e "$folder/keva.toml" ] || [ -e /etc/keva/keva.toml ] || refuse "$folder/keva.toml is missing. Copy the node's folder again."
 

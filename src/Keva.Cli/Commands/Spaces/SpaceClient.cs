@@ -48,10 +48,6 @@ internal sealed class SpaceClient(NodeConnection node)
                 WarnOfProblems(space);
             }
         }
-        catch (KevaException exception) when (exception.Code == "bad_request")
-        {
-            // The releases up to 0.5 cannot wait.
-        }
         catch (Exception exception) when (exception is KevaException or OperationCanceledException)
         {
             // The change itself is made, so the command must not fail.
@@ -62,7 +58,6 @@ internal sealed class SpaceClient(NodeConnection node)
     /// <summary>Creates a space. With <paramref name="movesKeys"/>, the node answers as soon as the keys have begun to move.</summary>
     public async Task<KevaSpace> CreateAsync(string prefix, bool movesKeys, int? replicas, bool force, CancellationToken cancellation)
     {
-        // A node of an older release gets only the parameters that the user has asked for.
         string?[] parameters =
         [
             movesKeys ? "move-keys=true" : null,

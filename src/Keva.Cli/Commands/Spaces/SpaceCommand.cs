@@ -15,7 +15,7 @@ internal static class SpaceCommand
 {
     private const string CreateDescription = """
         Gives all keys with the given prefix a Raft group of their own, on three nodes. Such a prefix is called a space. A space survives
-        the failure of one node. Once the cluster has a space, its nodes cannot be downgraded to an older release.
+        the failure of one node.
 
         If keys with the prefix already exist, add --move-keys. The cluster then moves these keys into the space while applications keep
         running, and the command waits until all keys have moved.

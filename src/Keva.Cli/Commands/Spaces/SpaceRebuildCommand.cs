@@ -130,7 +130,7 @@ internal static class SpaceRebuildCommand
         + (replica.NewestAt is { } time ? $", at least {ReplicaText.AgeOf(time)} old" : "");
 
     private static string KeysOf(RebuildModel plan) =>
-        SpreadModel.IsPart(plan.Prefix) && plan.Prefixes is { } prefixes ? $" ({ReplicaText.KeysUnder(prefixes)})" : "";
+        SpreadModel.IsPart(plan.Prefix) ? $" ({ReplicaText.KeysUnder(plan.Prefixes)})" : "";
 
     private static bool Confirm(List<RebuildModel> plans)
     {

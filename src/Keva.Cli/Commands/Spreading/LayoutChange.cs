@@ -25,11 +25,16 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
     {
         await connection.CheckAsync(cancellation);
         var plan = await Send(true);
+        if (Spreads && !plan.SpansGroups)
+        {
+            Terminal.Error("the cluster's command version is too low for this command. First run 'keva cluster upgrade'");
+            return ExitCode.Failure;
+        }
+
         if (!plan.Changes && FindBlocker(plan) is { } blocker)
         {
             output.Print(plan, CliJson.Default.SpreadPlanModel, SpreadPlanText.KeptOf(plan));
-            var price = plan.SpansGroups ? "spread the keys anyway" : "break that program";
-            var way = blocker.Reason == "versions" ? "drop their rule" : $"{price} with --force";
+            var way = blocker.Reason == "versions" ? "drop their rule" : "spread the keys anyway with --force";
             Terminal.Error($"nothing can move, because {SpreadPlanText.ReasonOf(blocker)}. Name another prefix, or {way}");
             return ExitCode.Failure;
         }

@@ -26,12 +26,10 @@ internal sealed class SpreadClient(NodeConnection node)
     /// <summary>The layout with which the move has ended; null until then.</summary>
     public SpreadModel? Settled { get; private set; }
 
-    /// <summary>Returns the layout. A node whose release cannot spread keys counts as a cluster that has spread nothing.</summary>
     public static async Task<SpreadModel> GetAsync(Requester nodes, CancellationToken cancellation)
     {
-        const int NotFound = 404;
-        var answer = await nodes.AskAsync(new NodeRequest("spread", HttpMethod.Get, Path), cancellation, expected: NotFound);
-        return answer.Status == NotFound ? SpreadModel.None : KevaJson.Read(answer.Body.Span, ApiJson.Default.SpreadModel);
+        var answer = await nodes.AskAsync(new NodeRequest("spread", HttpMethod.Get, Path), cancellation);
+        return KevaJson.Read(answer.Body.Span, ApiJson.Default.SpreadModel);
     }
 
     /// <summary>Returns null if the node does not report the layout. For commands that also work without the layout.</summary>

@@ -14,9 +14,8 @@ internal static class SpreadCommand
 
     private const string SpreadDescription = """
         Spreads keys evenly over all nodes, while applications keep running. The keys move into several Raft groups, called parts. Keys
-        of sessions, prefix deletes, and transactions over several parts then get slower. In an upgraded cluster, they need 'keva cluster
-        upgrade'. So the command shows a plan, and asks before it changes anything. The plan keeps the prefixes on which the nodes have seen
-        programs use these features.
+        of sessions, prefix deletes, and transactions over several parts then get slower. So the command shows a plan, and asks before it
+        changes anything. The plan keeps the prefixes on which the nodes have seen programs use these features.
 
         The cluster moves the keys by itself: Ctrl-C only stops the waiting. After you have added nodes, run the command again.
 
@@ -100,7 +99,7 @@ internal static class SpreadCommand
                     ApiJson.Default.SpreadPlanModel,
                     cancellation,
                     KevaJson.Write(request with { IsDryRun = isDryRun }, ApiJson.Default.SpreadRequest)),
-                Describe = plan => SpreadPlanText.FormatSpread(plan, request.Prefix, request.Together),
+                Describe = plan => SpreadPlanText.FormatSpread(plan, request.Prefix),
                 Outcome = "the keys are spread",
                 Spreads = true,
             };

@@ -12,14 +12,13 @@ internal static class SpreadPlanText
         + "But they get slower, need the main group, and gain nothing from further nodes.\n"
         + "etcd's clients lose access to spread keys. 'keva unspread' brings the keys back.";
 
-    public static string FormatSpread(SpreadPlanModel plan, string prefix, string? together) => Join(
+    public static string FormatSpread(SpreadPlanModel plan, string prefix) => Join(
         $"{KeysOf(prefix)} will be spread over {Count(plan.Parts, "part")} with {Count(plan.Replicas, "replica")} each.\n"
         + AmountOf(plan),
         plan.LargeStem is { } stem
             ? $"Most of these keys begin with '{Terminal.OneLine(stem)}', so they stay in one part. Spread that prefix itself instead."
             : "",
-        "Each further node adds room. Write throughput rises if there are hundreds of concurrent callers.\n"
-        + (plan.SpansGroups ? Costs : LossesOf(together)),
+        "Each further node adds room. Write throughput rises if there are hundreds of concurrent callers.\n" + Costs,
         KeptOf(plan),
         CountingOf(plan),
         NodesOf(plan),
@@ -27,8 +26,7 @@ internal static class SpreadPlanText
 
     public static string FormatUnspread(SpreadPlanModel plan, string prefix) => Join(
         $"{KeysOf(prefix)} will return to the main group.\n{AmountOf(plan)}",
-        (plan.SpansGroups ? "" : "Sessions, prefix deletes, transactions and ") + "etcd's clients will work on these keys again.\n"
-        + "Every node will hold a copy of these keys.",
+        "etcd's clients will work on these keys again.\nEvery node will hold a copy of these keys.",
         NodesOf(plan),
         FailuresOf(plan));
 
@@ -47,7 +45,6 @@ internal static class SpreadPlanText
         "versions" => "these keys have versions (keva kv versions)",
         "leases" => "Akka.NET keeps its leases here",
         "etcd" => "etcdctl or Kubernetes uses this key",
-        "watches" => "a program watches these keys, and a member is down or runs an older release",
         "sessions" => "a program ties these keys to sessions",
         "prefix_deletes" => "a program deletes these keys by prefix",
         "transactions" => "a program uses several of these keys in one transaction",
@@ -62,18 +59,6 @@ internal static class SpreadPlanText
     private static string AmountOf(SpreadPlanModel plan) =>
         $"About {Count(plan.KeysToMove, "key")} ({SizeText.Short(plan.BytesToMove)}) will move.\n"
         + "The cluster keeps serving meanwhile, and the keys keep their revisions and deadlines.";
-
-    private static string LossesOf(string? together) => string.Join(
-        '\n',
-        "For spread keys, you lose:",
-        together is null
-            ? "- atomic deletes of a prefix, and writing transactions over several keys"
-            : "- atomic prefix deletes and writing transactions over several stems; "
-                + $"a stem ends with the first '{Terminal.OneLine(together)}' after the prefix",
-        "- keys that end with a session",
-        "- access for etcd's clients",
-        "To keep all but etcd's clients working, first upgrade all nodes, and run 'keva cluster upgrade'.",
-        "'keva unspread' brings these features back. But the nodes can never again be downgraded to an older release.");
 
     private static string CountingOf(SpreadPlanModel plan) =>
         $"The nodes have counted for {TimeOf(plan.CountedSeconds)} how programs use the keys. "

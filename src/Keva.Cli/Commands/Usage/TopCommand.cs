@@ -74,15 +74,8 @@ internal static class TopCommand
     private static async Task<TopOutput> ReadAsync(
         NodeConnection connection, string prefix, FoldersModel? known, CancellationToken cancellation)
     {
-        try
-        {
-            var usage = await connection.GetAsync("/v1/usage", ApiJson.Default.UsageModel, cancellation);
-            var path = $"/v1/storage/folders?prefix={Uri.EscapeDataString(prefix)}";
-            return new TopOutput(prefix, known ?? await connection.GetAsync(path, ApiJson.Default.FoldersModel, cancellation), usage);
-        }
-        catch (KevaException exception) when (exception.Code == "not_found")
-        {
-            throw new KevaException("upgrade_needed", "The node runs a release that does not count usage.") { Status = exception.Status };
-        }
+        var usage = await connection.GetAsync("/v1/usage", ApiJson.Default.UsageModel, cancellation);
+        var path = $"/v1/storage/folders?prefix={Uri.EscapeDataString(prefix)}";
+        return new TopOutput(prefix, known ?? await connection.GetAsync(path, ApiJson.Default.FoldersModel, cancellation), usage);
     }
 }

@@ -86,12 +86,12 @@ internal sealed class TopText(TopOutput top)
 
         if (Usage.Missing.Count > 0)
         {
-            yield return ($"not counted: the clients of {Names(Usage.Missing)} (no answer, or an older release)", TerminalTable.Warning);
+            yield return ($"not counted: the clients of {Names(Usage.Missing)} (no answer)", TerminalTable.Warning);
         }
 
         if (top.Data.Missing.Count > 0)
         {
-            yield return ($"not counted: the keys of {Names(top.Data.Missing)} (no answer, or an older release)", TerminalTable.Warning);
+            yield return ($"not counted: the keys of {Names(top.Data.Missing)} (no answer)", TerminalTable.Warning);
         }
 
         static string Names(IEnumerable<string> names) => NameList.Join(names.Select(Name));

@@ -49,11 +49,6 @@ internal sealed record RunScope(IReadOnlyList<VerifiedGroup> Groups, IReadOnlyLi
         {
             listed = await new KevaClient(cluster).Operations.ListSpacesAsync(cancellation);
         }
-        catch (KevaException exception) when (exception.Code is "not_found")
-        {
-            // A cluster has no spaces while a member runs a release without spaces.
-            return new RunScope([first], choice.IsAny ? [new SkippedSpace(null, "the node's release has no spaces", true)] : []);
-        }
         catch (KevaException exception)
         {
             return new RunScope([first], [new SkippedSpace(null, RequestFailure.ReasonOf(exception), choice.IsAny)]);
@@ -117,16 +112,8 @@ internal sealed record RunScope(IReadOnlyList<VerifiedGroup> Groups, IReadOnlyLi
     /// <summary>Deletes the keys of a run. Not atomically, because somebody may spread the keys, even during the run.</summary>
     public static async Task DeleteAsync(Requester cluster, string prefix, CancellationToken cancellation)
     {
-        try
-        {
-            var path = SpreadClient.DeletePath(prefix, isAtomic: false);
-            await cluster.AskAsync(new NodeRequest("delete", HttpMethod.Delete, path), cancellation);
-        }
-        catch (KevaException exception) when (exception.Code is "bad_request")
-        {
-            // A node of an older release does not know the parameter.
-            await new KevaClient(cluster).DeletePrefixAsync(prefix, cancellation);
-        }
+        var path = SpreadClient.DeletePath(prefix, isAtomic: false);
+        await cluster.AskAsync(new NodeRequest("delete", HttpMethod.Delete, path), cancellation);
     }
 
     /// <summary>Sets, reads and deletes one key before the run, so that the user learns at once if the token lacks a right.</summary>

@@ -7,9 +7,7 @@ namespace Keva.Cli.Commands.Verification;
 /// Transfers amounts between accounts in all Raft groups of a run. Each read of the accounts must show the same total, and all transfers
 /// that were acknowledged before the read.
 /// </summary>
-/// <remarks>
-/// A transfer tests revisions, so a late transfer cannot bring back a deleted account. Counters would raise the cluster's command version.
-/// </remarks>
+/// <remarks>A transfer tests revisions, so a late transfer cannot bring back a deleted account.</remarks>
 internal sealed class TransferCheck(KevaClient keva, IReadOnlyList<VerifiedGroup> groups, TimeProvider clock)
 {
     /// <summary>Two transfers and two reads.</summary>

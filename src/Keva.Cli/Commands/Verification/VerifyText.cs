@@ -131,7 +131,7 @@ internal sealed class VerifyText(VerifyReport report)
     private string Order() => evidence switch
     {
         { OrderContradiction: { } contradiction } => $"BROKEN: {contradiction}",
-        { OrderedWrites: 0 } => "not checked: no answer has confirmed Keva-After, which a cluster ignores until it is upgraded",
+        { OrderedWrites: 0 } => "not checked: no answer has confirmed Keva-After",
         { OrderedWrites: 1 } => "1 write got a higher revision than its Keva-After",
         _ => Format($"{evidence.OrderedWrites} writes got a higher revision than their Keva-After"),
     };

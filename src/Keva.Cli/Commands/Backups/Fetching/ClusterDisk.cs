@@ -76,7 +76,7 @@ internal sealed class ClusterDisk : IBackupDisk, IDisposable
             throw new IOException($"the nodes give only the files of the cluster {view.ClusterId}. For another cluster, name a directory");
         }
 
-        var members = view.Members.Select(member => new MemberFiles(connection, view, member)).ToArray();
+        var members = view.Members.Select(member => new MemberFiles(connection, view.ClusterId, member.Name)).ToArray();
         var listing = await ListAsync(survey.RunAsync(view, members, cancellation), connection);
         progress.Clear();
         foreach (var warning in listing.Warnings)

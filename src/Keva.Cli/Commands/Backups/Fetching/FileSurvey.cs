@@ -82,7 +82,7 @@ internal sealed class FileSurvey(ProgressLine progress)
         {
             if (listings[at] is { IsFinal: false, List: null })
             {
-                listings[at] = listings[at] with { Problem = member.Explain(member.Refusal ?? "that node does not answer") };
+                listings[at] = listings[at] with { Problem = member.Refusal ?? "that node does not answer" };
             }
         }
     }

@@ -86,7 +86,8 @@ internal sealed class RestoreOptions
     public void AddTo(Command command)
     {
         command.Add(File);
-        Option[] all = [Moment.Until, Moment.Cluster, Directory, Identity, Without, Space, Spread, Missing, Replace, Prefix, Key, Save, Yes];
+        Option[] all =
+            [Moment.Until, Moment.Cluster, Directory, Identity, Without, Space, Spread, Missing, Replace, Prefix, Key, Save, Yes];
         Array.ForEach(all, command.Add);
     }
 

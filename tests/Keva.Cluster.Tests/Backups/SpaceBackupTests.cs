@@ -11,13 +11,12 @@ public sealed class SpaceBackupTests(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => directory.Dispose();
 
-    [Theory]
-    [ClassData(typeof(NewAndNotUpgraded))]
-    public async Task A_backup_from_any_node_restores_all_keys_of_all_spaces(string version)
+    [Fact]
+    public async Task A_backup_from_any_node_restores_all_keys_of_all_spaces()
     {
         string[] expected;
         string[] files;
-        await using (var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: [version]))
+        await using (var cluster = await ClusterUnderTest.StartAsync(output, size: 5))
         {
             foreach (var space in Spaces)
             {

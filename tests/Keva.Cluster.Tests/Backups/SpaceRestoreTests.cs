@@ -10,11 +10,10 @@ public sealed class SpaceRestoreTests(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => directory.Dispose();
 
-    [Theory]
-    [ClassData(typeof(NewAndNotUpgraded))]
-    public async Task Restoring_a_space_restores_only_its_keys_with_their_revisions_and_TTLs(string version)
+    [Fact]
+    public async Task Restoring_a_space_restores_only_its_keys_with_their_revisions_and_TTLs()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: [version]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
         string[] keys = ["cache/a", "cache/ключ", "cached", "other"];
         foreach (var key in keys)

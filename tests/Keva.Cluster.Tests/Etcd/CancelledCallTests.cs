@@ -14,7 +14,7 @@ public sealed class CancelledCallTests(ITestOutputHelper output)
     [Fact]
     public async Task A_late_cancelled_call_does_not_release_the_lock_that_its_retry_acquired()
     {
-        await using var cluster = await StartClusterAsync(output, size: 3, [NotUpgraded.Setting]);
+        await using var cluster = await StartClusterAsync(output, size: 3);
         var leader = await cluster.LeaderAsync();
         var follower = cluster.Nodes.First(node => node != leader);
         using var atLeader = new EtcdConnection(leader.EtcdAddress);

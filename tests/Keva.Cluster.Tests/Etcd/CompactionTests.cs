@@ -23,7 +23,7 @@ public sealed class CompactionTests(ITestOutputHelper output)
     [Fact]
     public async Task A_watch_from_the_compacted_revision_gets_previous_values_only_for_later_events()
     {
-        await using var cluster = await StartClusterAsync(output, size: 1, [NotUpgraded.Setting]);
+        await using var cluster = await StartClusterAsync(output, size: 1);
         using var etcd = new EtcdConnection(cluster.Nodes[0].EtcdAddress);
         await etcd.PutAsync("k", "1");
         var floor = (await etcd.PutAsync("k", "2")).Header.Revision;
@@ -38,7 +38,7 @@ public sealed class CompactionTests(ITestOutputHelper output)
     [Fact]
     public async Task Compaction_and_health_keys_stay_accessible_after_all_keys_are_spread()
     {
-        await using var cluster = await StartClusterAsync(output, size: 1, [NotUpgraded.Setting]);
+        await using var cluster = await StartClusterAsync(output, size: 1);
         using var etcd = new EtcdConnection(cluster.Nodes[0].EtcdAddress);
 
         await cluster.Nodes[0].DoAsync("spread", "--keep", "/registry/", "--parts", "2", "--force", "--yes");
@@ -49,9 +49,5 @@ public sealed class CompactionTests(ITestOutputHelper output)
         Assert.Single(await watch.EventsThroughAsync(revision));
         await etcd.Keys.CompactAsync(new() { Revision = revision });
         Assert.Equal(StatusCode.InvalidArgument, (await RefusalOfAsync(etcd.GetAsync("other"))).StatusCode);
-
-        // Neither the spread nor the compaction has ended the way back to release 0.5.
-        var view = await cluster.Nodes[0].Client.SendAsync(HttpMethod.Get, "/v1/cluster");
-        Assert.Equal(12, view.Json.GetProperty("command_version").GetInt32());
     }
 }

@@ -36,6 +36,39 @@ public sealed class ForwardingTests(ITestOutputHelper output)
         Assert.Equal([HttpStatusCode.OK], reads.Except([HttpStatusCode.TooManyRequests]));
     }
 
+    [Fact]
+    public async Task Watches_and_settings_follow_their_keys_into_new_spaces()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: LongTimeouts);
+        var (first, last) = (cluster.Nodes[0], cluster.Nodes[^1]);
+        await using var keva = new KevaClient(last.Url);
+        await using var changes = keva.WatchAsync("app/", since: 0).GetAsyncEnumerator();
+        using var early = SettingsFrom(last);
+        await SetAndHearAsync("app/a");
+
+        await cluster.CreateSpacesAsync("app/users/", "app/jobs/");
+        using var late = SettingsFrom(first);
+        await SetAndHearAsync("app/users/1", "app/b", "app/jobs/1", "app/users/2");
+        await Eventually.BecomesTrueAsync(
+            () => new[] { early, late }.All(one => $"{one["a"]}{one["b"]}{one["jobs:1"]}{one["users:2"]}" == "1111"),
+            "the settings have the keys of all groups");
+
+        await first.DoAsync("space", "delete", "app/jobs/", "--yes");
+        var error = await Assert.ThrowsAsync<KevaException>(() => changes.MoveNextAsync().AsTask().WaitAsync(Eventually.Deadline));
+        Assert.Equal("compacted", error.Code);
+        await Eventually.BecomesTrueAsync(() => early["jobs:1"] is null && late["jobs:1"] is null, "the settings lose the space's keys");
+
+        async Task SetAndHearAsync(params string[] keys)
+        {
+            foreach (var key in keys)
+            {
+                await keva.SetAsync(key, "1");
+                Assert.True(await changes.MoveNextAsync().AsTask().WaitAsync(Eventually.Deadline));
+                Assert.Equal((key, true), (changes.Current.Key, changes.Current.IsLastOfRevision));
+            }
+        }
+    }
+
     private static ConfigurationRoot SettingsFrom(NodeUnderTest node) => (ConfigurationRoot)new ConfigurationBuilder()
         .AddInMemoryCollection([new("ConnectionStrings:keva", node.Url)])
         .AddKeva("app/")

@@ -24,7 +24,6 @@ public sealed class NewSpaceTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: ["store.empty-group-lifetime=1h"]);
         var node = cluster.Nodes[0];
-        await node.DoAsync("cluster", "upgrade");
         await node.DoAsync("space", "create", "s/");
         await using var watcher = await RawHttpWatcher.FromNowAsync([node], "s/");
         var first = (await node.Client.SetAsync("s/y/key", "x")).Revision;

@@ -58,7 +58,7 @@ public sealed partial class SpaceAnswerTests(ITestOutputHelper output)
     [Fact]
     public async Task Every_node_answers_requests_for_a_space_like_requests_for_the_main_group()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: [NotUpgraded.Setting]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
         var first = cluster.Nodes[0].Client;
         var expected = await AnswersAsync(cluster, first, "plain/");
         Assert.DoesNotContain(expected, answer => answer.Contains("bad_request", StringComparison.Ordinal));
@@ -86,7 +86,7 @@ public sealed partial class SpaceAnswerTests(ITestOutputHelper output)
 
     private static async Task<List<string>> AnswersAsync(ClusterUnderTest cluster, NodeClient node, string prefix)
     {
-        var (answers, tag, begin) = (new List<string>(), "", (long?)null);
+        var (answers, tag, revisions) = (new List<string>(), "", new Dictionary<string, int>(StringComparer.Ordinal));
         foreach (var request in Requests)
         {
             var answer = await SendAsync(node, request);
@@ -98,9 +98,8 @@ public sealed partial class SpaceAnswerTests(ITestOutputHelper output)
             }
 
             Assert.True(answer.Status < HttpStatusCode.InternalServerError, $"{request} under {prefix}: {answer}");
-            begin ??= long.Parse(answer.Headers["Keva-Revision"], CultureInfo.InvariantCulture);
             tag = request.Method == "GET" ? answer.Headers.GetValueOrDefault("ETag", tag) : tag;
-            answers.Add($"{request}: {Comparable(answer, prefix, begin.Value)}");
+            answers.Add($"{request}: {Comparable(answer, prefix, revisions)}");
         }
 
         return answers;
@@ -114,15 +113,19 @@ public sealed partial class SpaceAnswerTests(ITestOutputHelper output)
         string Fill(string text) => text.Replace("@", prefix, StringComparison.Ordinal).Replace("#", tag, StringComparison.Ordinal);
     }
 
-    /// <summary>The answer without its routing, with revisions that count from <paramref name="begin"/>, and times in hours.</summary>
-    private static string Comparable(Answer answer, string prefix, long begin)
+    /// <summary>The answer without its routing, with revisions numbered as they appear, and times in hours.</summary>
+    private static string Comparable(Answer answer, string prefix, Dictionary<string, int> revisions)
     {
         var headers = answer.Headers
             .Where(header => header.Key is not ("Date" or "Content-Length" or "Keva-Node" or "Keva-Leader" or "Keva-Routed"))
             .Select(header => $"{header.Key}: {header.Value}")
             .Order(StringComparer.Ordinal);
         var text = $"{(int)answer.Status} {string.Join("; ", headers)} {answer.Text}".Replace(prefix, "@", StringComparison.Ordinal);
-        text = Revisions().Replace(text, found => $"+{long.Parse(found.Value, CultureInfo.InvariantCulture) - begin}");
+        text = Revisions().Replace(text, found =>
+        {
+            revisions.TryAdd(found.Value, revisions.Count);
+            return $"#{revisions[found.Value]}";
+        });
         text = Milliseconds().Replace(text, found => $"{long.Parse(found.Value, CultureInfo.InvariantCulture) / 1000}");
         return TimesToLive().Replace(text, found => $"{Math.Round(long.Parse(found.Value, CultureInfo.InvariantCulture) / 3600.0)}h");
     }

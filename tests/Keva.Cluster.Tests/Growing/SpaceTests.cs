@@ -17,8 +17,7 @@ public sealed class SpaceTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Timed)]
     public async Task Every_node_serves_a_space_while_its_replicas_move_or_fail()
     {
-        await using var cluster =
-            await ClusterUnderTest.StartAsync(output, size: 6, settings: [.. ElectionTimeouts.Quick, NotUpgraded.Setting]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 6, settings: ElectionTimeouts.Quick);
         var guest = cluster.Nodes[^1];
         var created = await guest.Client.SendAsync(HttpMethod.Put, "/v1/spaces/cache/");
         Assert.True(created.IsSuccess, created.Text);
@@ -66,7 +65,7 @@ public sealed class SpaceTests(ITestOutputHelper output)
 
         await clients.StopAsync();
         await clients.WaitForConvergenceAsync();
-        clients.History.AssertStrictlySerializable(long.Parse(begin, CultureInfo.InvariantCulture));
+        clients.History.AssertStrictlySerializable(long.Parse(begin, CultureInfo.InvariantCulture), hasGaps: true);
         output.WriteLine(clients.History.ToString());
     }
 
@@ -150,11 +149,10 @@ public sealed class SpaceTests(ITestOutputHelper output)
         Assert.Equal("outside", (await one.Client.GetAsync("cache/x")).Text);
     }
 
-    [Theory]
-    [ClassData(typeof(NewAndNotUpgraded))]
-    public async Task A_space_that_has_lost_most_of_its_nodes_for_good_can_be_deleted_and_created_again(string version)
+    [Fact]
+    public async Task A_space_that_has_lost_most_of_its_nodes_for_good_can_be_deleted_and_created_again()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: [.. ElectionTimeouts.Quick, version]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: ElectionTimeouts.Quick);
         var created = await cluster.Nodes[0].OperateAsync("space", "create", "cache/");
         Assert.True(created.ExitCode == 0, created.Errors);
         var written = await cluster.Nodes[0].Client.SetAsync("cache/x", "old");

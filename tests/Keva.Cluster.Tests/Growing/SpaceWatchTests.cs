@@ -10,12 +10,10 @@ namespace Keva.Cluster.Tests.Growing;
 /// <summary>Watches on keys of a space, through a node that has no replica of the space.</summary>
 public sealed class SpaceWatchTests(ITestOutputHelper output)
 {
-    [Theory]
-    [ClassData(typeof(NewAndNotUpgraded))]
-    public async Task A_forwarded_watch_delivers_each_change_once_while_replicas_crash_or_stop(
-        string version)
+    [Fact]
+    public async Task A_forwarded_watch_delivers_each_change_once_while_replicas_crash_or_stop()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: [.. ElectionTimeouts.Quick, version]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: ElectionTimeouts.Quick);
         var guest = await CreateSpaceAsync(cluster);
         var written = 0;
         await WriteAsync();
@@ -62,11 +60,10 @@ public sealed class SpaceWatchTests(ITestOutputHelper output)
         }
     }
 
-    [Theory]
-    [ClassData(typeof(NewAndNotUpgraded))]
-    public async Task A_watch_survives_the_creation_of_a_space_but_fails_when_the_space_is_deleted(string version)
+    [Fact]
+    public async Task A_watch_survives_the_creation_of_a_space_but_fails_when_the_space_is_deleted()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [version]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
         await using var client = new KevaClient(cluster.Nodes[0].Url);
 
         // Disposing of the client ends the watch. Disposing of an enumerator that still waits would throw, and hide why the test failed.

@@ -65,8 +65,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task Commands_work_on_spread_keys_and_unspread_leaves_the_keys_unchanged()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(
-            output, settings: ["store.empty-group-lifetime=2s", NotUpgraded.Setting]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ["store.empty-group-lifetime=2s"]);
         var node = cluster.Nodes[0];
         await node.DoAsync("import", await WriteKeysAsync("user:", 1500));
         await node.DoAsync("kv", "set", "user:brief", "x", "--ttl", "1h");
@@ -126,11 +125,10 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
         Assert.False(read.Json.GetProperty("succeeded").GetBoolean());
     }
 
-    [Theory]
-    [ClassData(typeof(NewAndNotUpgraded))]
-    public async Task Keys_keep_their_revisions_when_they_move_into_a_new_space(string version)
+    [Fact]
+    public async Task Keys_keep_their_revisions_when_they_move_into_a_new_space()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [version]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
         var node = cluster.Nodes[0];
         await node.DoAsync("import", await WriteKeysAsync("shop/", 1500));
         var before = await ListAsync(node, "shop/");
@@ -197,7 +195,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
         Assert.Contains("spread keys", await node.DoAsync("cluster", "status"), StringComparison.Ordinal);
         Assert.Contains("spread over 3 parts", await node.DoAsync("spread", "--status"), StringComparison.Ordinal);
         Assert.Contains("prefix: part:1", await node.DoAsync("space", "show", "part:1"), StringComparison.Ordinal);
-        Assert.Equal(1, (await node.OperateAsync("kv", "delete", "--prefix", "new:1")).ExitCode);
+        Assert.StartsWith("1000 deleted", await node.DoAsync("kv", "delete", "--prefix", "new:0"), StringComparison.Ordinal);
         Assert.StartsWith(
             "1000 deleted", await node.DoAsync("kv", "delete", "--prefix", "new:1", "--no-atomic"), StringComparison.Ordinal);
 

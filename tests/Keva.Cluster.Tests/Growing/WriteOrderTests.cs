@@ -76,16 +76,6 @@ public sealed class WriteOrderTests(ITestOutputHelper output)
         Assert.Equal(first, await WriteOnceAsync(node, after: first));
     }
 
-    [Fact]
-    public async Task A_cluster_that_was_not_upgraded_ignores_the_header_and_verify_claims_no_order()
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: [NotUpgraded.Setting]);
-        await cluster.CreateSpacesAsync("s/");
-
-        AssertIgnored(await SendAsync(cluster.Nodes[0], "PUT /v1/storage/key/s/k 1", Foreign));
-        Assert.Equal(0, await VerifyAsync(cluster.Nodes[0]));
-    }
-
     private static void AssertIgnored(Answer answer) => Assert.True(answer.IsSuccess && !answer.Headers.ContainsKey(After), answer.Text);
 
     /// <param name="request">The method, the path and perhaps a body, with spaces between them.</param>

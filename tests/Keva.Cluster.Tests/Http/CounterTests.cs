@@ -1,4 +1,3 @@
-using System.Net;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 
@@ -12,40 +11,6 @@ public sealed class CounterTests(ITestOutputHelper output)
     [Fact]
     [Trait(Tier.Name, Tier.Search)]
     public Task No_increment_from_64_clients_is_lost_or_repeated_when_the_leader_is_killed() => CountAsync(clients: 64, increments: 1000);
-
-    [Fact]
-    public async Task Only_the_first_increment_needs_all_members_in_a_cluster_that_was_not_upgraded()
-    {
-        await using var cluster =
-            await ClusterUnderTest.StartAsync(output, size: 4, settings: [.. ElectionTimeouts.Quick, NotUpgraded.Setting]);
-        await cluster.CreateSpacesAsync("calls/");
-        var (asked, down) = (cluster["host1"], cluster["host4"]);
-        await down.KillAsync();
-        await asked.WaitForStatusAsync(down.Name, "failed");
-
-        var refused = await Eventually.ResultOfAsync(
-            async () => await IncrementAsync(asked, "n") is { Status: not HttpStatusCode.ServiceUnavailable } answer ? answer : null,
-            "the other nodes have a leader");
-        Assert.Equal(HttpStatusCode.NotImplemented, refused.Status);
-        Assert.Contains(down.Name, refused.Text, StringComparison.Ordinal);
-
-        down.Start();
-        await down.WaitUntilReadyAsync();
-        await asked.WaitForWholeSpacesAsync();
-        Assert.Equal(6, (await asked.Client.SendAsync(HttpMethod.Get, "/v1/cluster")).Json.GetProperty("command_version").GetInt32());
-        foreach (var (node, count) in cluster.Nodes.Zip([1L, 2, 3, 4]))
-        {
-            await using var keva = new KevaClient(node.Url);
-            Assert.Equal((count, count), (await keva.IncrementAsync("calls/ann"), await keva.IncrementAsync("n")));
-        }
-
-        await down.KillAsync();
-        await using var later = new KevaClient(asked.Url);
-        Assert.Equal((5, 5), (await later.IncrementAsync("calls/ann"), await later.IncrementAsync("n")));
-    }
-
-    private static Task<Answer> IncrementAsync(NodeUnderTest node, string key) => node.Client.SendAsync(
-        HttpMethod.Post, "/v1/storage/txn", System.Text.Encoding.UTF8.GetBytes($$"""{"then":[{"cmd":"incr","key":"{{key}}"}]}"""));
 
     private async Task CountAsync(int clients, int increments)
     {

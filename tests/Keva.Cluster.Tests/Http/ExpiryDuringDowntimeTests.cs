@@ -19,7 +19,6 @@ public sealed class ExpiryDuringDowntimeTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, RequestTimeouts.Patient);
         var node = cluster.Nodes[0];
-        await node.DoAsync("cluster", "upgrade");
         foreach (var numbers in Enumerable.Range(0, Keys).Chunk(KeysInTransaction))
         {
             var sets = numbers.Select(number => $$"""{"cmd":"set","key":"k{{number}}","val":"5","ttl":"{{TimeToLive.Seconds}}s"}""");

@@ -64,7 +64,7 @@ public sealed class SpreadMetricTests(ITestOutputHelper output)
     [Fact]
     public async Task Each_watch_counts_once_and_only_on_the_node_of_its_client()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: ["cluster.command-version=6"]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
         await cluster.CreateSpacesAsync("app/space/");
         var node = cluster.AllBut(await cluster.ReplicasOfAsync("app/space/"))[0];
         await AssertCountedAsync("main/", "app/", "app/space/");
@@ -76,7 +76,7 @@ public sealed class SpreadMetricTests(ITestOutputHelper output)
         {
             using var http = new HttpClient(new SocketsHttpHandler { ResponseDrainTimeout = TimeSpan.Zero });
             var watches = await Task.WhenAll(prefixes.Select(prefix => http.GetAsync(
-                new Uri($"{node.Url}/v1/storage/watch?groups=all&prefix={prefix}"), HttpCompletionOption.ResponseHeadersRead)));
+                new Uri($"{node.Url}/v1/storage/watch?prefix={prefix}"), HttpCompletionOption.ResponseHeadersRead)));
             foreach (var one in cluster.Nodes)
             {
                 Assert.Equal(one == node ? prefixes.Length : 0, await one.MetricAsync("keva_store_watchers"));

@@ -53,7 +53,6 @@ public sealed class OneOrderTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
-        await node.DoAsync("cluster", "upgrade");
         var set = (await node.Client.SetAsync("s/a", "in the main group")).Revision;
         await node.DoAsync("kv", "delete", "s/a");
         await cluster.CreateSpacesAsync("s/");

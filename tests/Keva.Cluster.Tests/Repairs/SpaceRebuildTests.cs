@@ -36,11 +36,10 @@ public sealed class SpaceRebuildTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(2, lies);
     }
 
-    [Theory]
-    [ClassData(typeof(NewAndNotUpgraded))]
-    public async Task A_rebuild_requires_removing_the_lost_nodes_and_prevents_them_from_serving_old_values(string version)
+    [Fact]
+    public async Task A_rebuild_requires_removing_the_lost_nodes_and_prevents_them_from_serving_old_values()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: [.. ElectionTimeouts.Quick, version]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: ElectionTimeouts.Quick);
         var (survivor, lost, other) = await BreakAsync(cluster);
         var before = (await survivor.Client.SendAsync(HttpMethod.Get, "/v1/storage/key/a/1?consistency=stale")).TaggedRevision;
 

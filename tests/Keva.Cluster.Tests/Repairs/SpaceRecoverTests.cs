@@ -64,8 +64,7 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task A_space_without_a_majority_is_restored_from_its_survivor_while_the_cluster_serves()
     {
-        await using var cluster =
-            await ClusterUnderTest.StartAsync(output, size: 5, settings: [.. ElectionTimeouts.Quick, NotUpgraded.Setting]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: ElectionTimeouts.Quick);
         var members = (await CreateSpaceAsync(cluster.Nodes[0], "a/")).Select(name => cluster[name]).ToArray();
         var (survivor, lost) = (members[0], members[1..]);
         Assert.True((await survivor.Client.SetAsync("a/1", "a/1")).IsSuccess);

@@ -36,10 +36,11 @@ internal sealed class HistoryRecorder
 
     /// <summary>Asserts that some order explains all answers, and that the revisions give such an order.</summary>
     /// <param name="startRevision">The revision of the store before the first operation.</param>
-    public void AssertStrictlySerializable(long startRevision = 0)
+    /// <param name="hasGaps">Whether revisions may be missing, as in a cluster with several Raft groups.</param>
+    public void AssertStrictlySerializable(long startRevision = 0, bool hasGaps = false)
     {
         var history = ToArray();
-        foreach (var result in new[] { LinearizabilityChecker.Check(history), RevisionCheck.Check(history, startRevision: startRevision) })
+        foreach (var result in new[] { LinearizabilityChecker.Check(history), RevisionCheck.Check(history, !hasGaps, startRevision) })
         {
             Assert.True(result.Verdict == Verdict.Ok, result.ToString());
         }

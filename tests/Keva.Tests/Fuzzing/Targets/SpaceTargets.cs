@@ -47,11 +47,6 @@ internal static class SpaceTargets
             Covers = ["GroupCounter.Decode", "RecoveryOrigin.Decode"],
         },
         new FuzzTarget("record of a space", ReadSpace, SpaceRecords) { Covers = ["Space.FromRecord"] },
-        new FuzzTarget("watch cursor", ReadCursor, () => ["12"u8.ToArray(), "12,3:40,5:41"u8.ToArray()])
-        {
-            Covers = ["WatchCursor.Parse"],
-            Limits = new FuzzLimits { BytesPerByte = 64 },
-        },
         new FuzzTarget("resume point", ReadPosition, () => ["12.3"u8.ToArray(), "12,3:40.1,5:41"u8.ToArray()])
         {
             Covers = ["ResumePoint.Parse"],
@@ -130,19 +125,6 @@ internal static class SpaceTargets
             written.Length == input.Length && written.Zip(input).Count(pair => pair.First != pair.Second) <= 1,
             "a record is written as it was read, except for unknown bits in its byte of flags");
         return FuzzOutcome.Accepted;
-    }
-
-    private static FuzzOutcome ReadCursor(byte[] input, FuzzMeter meter)
-    {
-        var text = Encoding.UTF8.GetString(input);
-        WatchCursor? cursor;
-        using (meter.Measure())
-        {
-            cursor = WatchCursor.Parse(text);
-        }
-
-        FuzzCheck.That(cursor is null || cursor.Spaces.Values.Append(cursor.Revision).Min() >= 0, "no revision is negative");
-        return cursor is null ? FuzzOutcome.Refused("") : FuzzOutcome.Accepted;
     }
 
     private static FuzzOutcome ReadPosition(byte[] input, FuzzMeter meter)

@@ -293,20 +293,6 @@ public sealed class KeyRouterTests
         Assert.Equal(key, Text(Assert.Single(next.Changes).Record.Key));
     }
 
-    [Fact]
-    public async Task A_watch_follows_one_group()
-    {
-        await CreateAsync("cache/");
-
-        using var inside = await store.WatchAsync(Bytes("cache/x"));
-        using var outside = await store.WatchAsync(Bytes("d"));
-        using var both = await store.WatchAsync(Bytes("c"));
-
-        Assert.Null(inside.Error);
-        Assert.Null(outside.Error);
-        Assert.Contains("'cache/'", both.Error!.Message, StringComparison.Ordinal);
-    }
-
     [Theory]
     [InlineData("", "")]
     [InlineData("b", "")]

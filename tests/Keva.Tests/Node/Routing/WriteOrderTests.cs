@@ -53,13 +53,6 @@ public sealed class WriteOrderTests : IGroupRevisions
         Assert.Equal(KevaError.NotReady, (await followed)?.Error);
     }
 
-    [Theory]
-    [InlineData(NodeAbilities.OrderedRequests, true)]
-    [InlineData(NodeAbilities.Bundles, false)]
-    [InlineData(null, true)]
-    public void An_older_member_turns_the_order_off_but_a_silent_member_does_not(NodeAbilities? announced, bool expected) =>
-        Assert.Equal(expected, CreateOrder(announced).IsAvailable);
-
     [Fact]
     public void A_leader_that_knows_no_second_group_stamps_writes_until_it_has_passed_a_forwarded_revision()
     {

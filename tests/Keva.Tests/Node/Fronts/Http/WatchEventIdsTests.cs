@@ -30,29 +30,6 @@ public sealed class WatchEventIdsTests
         Assert.False(ids.AreUsual(Batch(complete: 4, 4, 5)));
     }
 
-    [Fact]
-    public void Groups_that_count_their_own_revisions_each_keep_their_count()
-    {
-        using var watch = new MergedWatch([Group(0, since: 12), Group(3, since: 40)]);
-        var ids = new WatchEventIds(watch, ResumePoint.Parse("12,3:40.2"), isEventSource: true);
-
-        Assert.Equal(["12.1,3:40.2", "13,3:40.2"], Pass(ids, watch.Watches[0], Batch(complete: 13, 13, 13)));
-        Assert.Equal(["skipped", "skipped", "13,3:40.3", "13,3:41"], Pass(ids, watch.Watches[1], Batch(complete: 41, 41, 41, 41, 41)));
-    }
-
-    [Theory]
-    [InlineData("12,3:40", true)]
-    [InlineData("12.1,0:12,3:40", true)]
-    [InlineData("12.1,3:40", false)]
-    [InlineData("12,3:40.1", false)]
-    public void A_count_from_before_the_upgrade_to_one_order_does_not_fit(string id, bool fits)
-    {
-        var position = ResumePoint.Parse(id)!;
-        using var watch = new MergedWatch([Group(0, position.Cursor.Common)]) { Ahead = position.Cursor.ByGroup };
-
-        Assert.Equal(fits, position.Fits(watch));
-    }
-
     [Theory]
     [InlineData("1.")]
     [InlineData(".1")]

@@ -88,18 +88,6 @@ public sealed class ForwarderTests
     }
 
     [Fact]
-    public void A_write_refused_by_a_leader_of_the_previous_release_is_retried_at_a_follower()
-    {
-        leadership = (3, null);
-        refusals[3] = new KevaFailure(KevaError.Joining, "its replica moves away");
-
-        Ask(Write);
-
-        Assert.Equal([(3, null), (2, null)], Writes);
-        Assert.Null(LastWrite.Error);
-    }
-
-    [Fact]
     public void A_write_that_must_not_be_forwarded_is_refused_with_the_name_of_the_leader()
     {
         Ask(Write with { Routing = WriteRouting.LeaderOnly });

@@ -175,29 +175,6 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Anonymous_rights_are_refused_while_a_member_is_too_old_or_unreachable()
-    {
-        var store = new ScriptedKeyValueService { View = Views.Leading("host1") };
-        await using var book = new TokenRegistry(store, new AccessFiles(node.Directory, NullLogger.Instance), TimeProvider.System);
-        var rights = new TokenService(store, book, state: null!, TimeProvider.System, NullLogger.Instance);
-        void SetCapabilities(params NodeAbilities?[] capabilities) =>
-            store.View = store.View with
-            {
-                Members = [.. store.View.Members.Select((member, i) => member with { Capabilities = capabilities[i] })],
-            };
-
-        SetCapabilities(NodeAbilities.Latest, NodeAbilities.None, null);
-        var refusal = rights.ValidateAnonymous(["read:*"])!;
-        Assert.Equal(KevaError.UpgradeNeeded, refusal.Error);
-        Assert.Contains("host2, host3 must run the present release, and answer", refusal.Message, StringComparison.Ordinal);
-
-        // Empty rights need no upgrade: older nodes refuse requests without a token anyway.
-        Assert.Null(rights.ValidateAnonymous([]));
-        SetCapabilities(NodeAbilities.Latest, NodeAbilities.Latest, NodeAbilities.Latest);
-        Assert.Null(rights.ValidateAnonymous(["read:*"]));
-    }
-
-    [Fact]
     public void The_record_of_anonymous_rights_has_no_hash_so_older_releases_do_not_read_it_as_a_token()
     {
         using var record = JsonDocument.Parse(AccessToken.Anonymous(new AccessRights(["write:*"]), DateTimeOffset.UtcNow, "admin").Write());

@@ -18,7 +18,7 @@ internal sealed class CommandApplier(MoveRules? moves, OrderRules? order, Action
     {
         var hasEnded = group != 0 && !state.Spaces.IsEmpty;
         var result = ApplyAndReport(group, state, entry, changes);
-        order?.OnCommitted(group, hasEnded, changes);
+        order?.OnCommitted(hasEnded, changes);
         if (result.Transaction is { Refusal: TransactionRefusal.None } && CommandCodec.TryReadCommand(entry.Payload, out var command)
             && command is Transaction transaction && RoundCommand.In(transaction) is not null)
         {

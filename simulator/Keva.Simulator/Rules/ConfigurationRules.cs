@@ -2,7 +2,6 @@ using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Raft.Roles;
-using Keva.Store.Commands;
 using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Rules;
@@ -29,9 +28,6 @@ internal sealed class ConfigurationRules
 
     /// <summary>The latest committed configuration; null before there is a cluster.</summary>
     public ClusterConfiguration? Committed { get; private set; }
-
-    /// <summary>Whether the committed command version gives all groups one order of revisions.</summary>
-    public bool HasOneOrder => Committed?.CommandVersion >= CommandVersions.OneOrder;
 
     /// <summary>Called when a configuration appears in a log for the first time.</summary>
     public Action<BegunChange>? OnBegun { get; init; }

@@ -26,9 +26,9 @@ internal sealed class OrderRules
 
     public long LastRevision => log.Count > 0 ? log[^1].Revision : 0;
 
-    public void OnCommitted(uint group, bool hasEnded, IEnumerable<KeyChange> changes)
+    public void OnCommitted(bool hasEnded, IEnumerable<KeyChange> changes)
     {
-        foreach (var change in changes.Where(change => !SystemKeys.Contains(change.Record.KeySpan)).Select(one => Of(one, group)))
+        foreach (var change in changes.Where(change => !SystemKeys.Contains(change.Record.KeySpan)).Select(Of))
         {
             if (hasEnded)
             {
@@ -50,21 +50,16 @@ internal sealed class OrderRules
     }
 
     /// <summary>A watcher that knew all changes up to one revision was told the next ones. Returns its new revision.</summary>
-    /// <param name="ahead">
-    /// The groups in which the watcher knew more. Any other group has ended before the watcher's revision in group 0, or begins after it.
-    /// </param>
-    public long OnWatched(string prefix, long since, KeyChanges next, IReadOnlyDictionary<uint, long>? ahead = null)
+    public long OnWatched(string prefix, long since, KeyChanges next)
     {
-        var heard = next.Changes.Where(change => change.Revision > since).Select(change => Of(change, group: 0))
+        var heard = next.Changes.Where(change => change.Revision > since).Select(Of)
             .Where(change => !afterEnd.Contains((change.Key, change.Revision))).ToArray();
         Require(
             heard.Zip(heard.Skip(1)).All(pair => pair.First.Revision <= pair.Second.Revision),
             "one order: a watch is in the order of revisions",
             $"the watch of '{prefix}' has {string.Join(", ", heard)}");
         var due = log.Take(FirstAfter(next.Revision)).Skip(FirstAfter(since))
-            .Where(change => change.Key.StartsWith(prefix, StringComparison.Ordinal))
-            .Where(change => !(change.Revision <= ahead?.GetValueOrDefault(change.Group, ahead[0])))
-            .Select(change => change with { Group = 0 }).ToArray();
+            .Where(change => change.Key.StartsWith(prefix, StringComparison.Ordinal)).ToArray();
         Require(
             InOrder(due).SequenceEqual(InOrder(heard)),
             NoGap,
@@ -90,8 +85,7 @@ internal sealed class OrderRules
         seenAt[key] = Math.Max(revision, seenAt.GetValueOrDefault(key));
     }
 
-    private static Change Of(KeyChange change, uint group) =>
-        new(change.Revision, ClientValue.KeyText(change.Record.KeySpan), change.Kind, group);
+    private static Change Of(KeyChange change) => new(change.Revision, ClientValue.KeyText(change.Record.KeySpan), change.Kind);
 
     // The keys of one revision have no order.
     private static IEnumerable<Change> InOrder(Change[] changes) =>
@@ -109,7 +103,7 @@ internal sealed class OrderRules
         return low;
     }
 
-    private sealed record Change(long Revision, string Key, KeyChangeKind Kind, uint Group)
+    private sealed record Change(long Revision, string Key, KeyChangeKind Kind)
     {
         public override string ToString() => $"{Kind} {Key} at {Revision}";
     }

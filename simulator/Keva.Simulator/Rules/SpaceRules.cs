@@ -27,9 +27,7 @@ internal sealed class SpaceRules
 
     // For each node, the highest index in any log that it has deleted.
     private readonly Dictionary<NodeId, LogIndex> deletedThrough = [];
-    private long? revisionOfDrop;
     private long revisionAtEnd;
-    private bool isDroppedInOrder;
 
     public SpaceRules(Space space, Action<SpaceFaultPoint> onFaultPoint, CommandApplier applier)
     {
@@ -46,8 +44,6 @@ internal sealed class SpaceRules
 
     public RaftRules Raft { get; }
 
-    public WatchRules Watches { get; } = new();
-
     /// <summary>The entry of group 0 that has created the space. The space's log begins after it.</summary>
     public EntryId Start { get; }
 
@@ -60,7 +56,7 @@ internal sealed class SpaceRules
     /// <summary>The latest committed configuration.</summary>
     public ClusterConfiguration Voters => Raft.Configurations.Committed ?? SpaceMembers.Known(space);
 
-    public bool IsDropped => revisionOfDrop is not null;
+    public bool IsDropped { get; private set; }
 
     /// <summary>How many keys have expired after the group's end.</summary>
     public int ExpiredAfterEnd { get; private set; }
@@ -102,17 +98,14 @@ internal sealed class SpaceRules
     }
 
     /// <summary>Group 0 has removed the space from its table, with this revision.</summary>
-    /// <param name="isOrdered">Whether the groups share one order. No node shows a revision of an ended group then.</param>
-    public void OnDropped(long revision, bool isOrdered)
+    public void OnDropped(long revision)
     {
-        isDroppedInOrder = isOrdered;
         Require(HasEnded, "a space ends in its own log first", $"group 0 has dropped group {space.Group}, which has not ended");
         Require(
-            isOrdered || model.Revision + model.CountExpiredAt(long.MaxValue, limit: 1) <= revision,
+            revisionAtEnd <= revision,
             "revisions continue above those of a deleted space",
-            $"group {space.Group} is at {model.Revision}, and group 0 leaves no revision below {revision} for keys that still expire");
-        revisionOfDrop = revision;
-        CheckRevisions();
+            $"group {space.Group} has ended at revision {revisionAtEnd}, but group 0 continues after {revision}");
+        IsDropped = true;
     }
 
     // A leader may count an acknowledgement that was sent before the node deleted its log.
@@ -139,7 +132,6 @@ internal sealed class SpaceRules
 
         hashes.Add(model.StateHash);
         changes.RemoveAll(change => SystemKeys.Contains(change.Record.Key.Span));
-        changes.ForEach(Watches.OnCommitted);
         if (hadEnded && changes.Count > 0)
         {
             Require(
@@ -154,15 +146,7 @@ internal sealed class SpaceRules
             revisionAtEnd = model.Revision;
             onFaultPoint(SpaceFaultPoint.GroupEnds);
         }
-
-        CheckRevisions();
     }
-
-    // Replicas that have not heard of the drop still commit entries, so this is checked again after each entry.
-    private void CheckRevisions() => Require(
-        revisionOfDrop is not { } dropped || (isDroppedInOrder ? revisionAtEnd : model.Revision) <= dropped,
-        "revisions continue above those of a deleted space",
-        $"group {space.Group} has reached revision {model.Revision}, but group 0 continues after {revisionOfDrop}");
 
     private void OnChangeBegun(BegunChange change)
     {

@@ -54,12 +54,11 @@ internal sealed class SpaceTableRules(Action<SpaceFaultPoint> onFaultPoint, Comm
     /// <summary>Call this once for each committed entry of group 0, in order.</summary>
     /// <param name="entry">The entry.</param>
     /// <param name="state">The state of group 0 after the entry.</param>
-    /// <param name="isOrdered">Whether the groups share one order of revisions.</param>
-    public void OnCommitted(EntryId entry, StateMachine state, bool isOrdered)
+    public void OnCommitted(EntryId entry, StateMachine state)
     {
         if (!ReferenceEquals(table, state.Spaces))
         {
-            OnTable(entry, state, isOrdered);
+            OnTable(entry, state);
         }
 
         foreach (var space in table.All)
@@ -71,7 +70,7 @@ internal sealed class SpaceTableRules(Action<SpaceFaultPoint> onFaultPoint, Comm
         }
     }
 
-    private void OnTable(EntryId entry, StateMachine state, bool isOrdered)
+    private void OnTable(EntryId entry, StateMachine state)
     {
         foreach (var space in state.Spaces.All)
         {
@@ -91,7 +90,7 @@ internal sealed class SpaceTableRules(Action<SpaceFaultPoint> onFaultPoint, Comm
 
         foreach (var dropped in table.All.Where(space => state.Spaces.Named(space.Name) is null))
         {
-            groups[new GroupId(dropped.Group)].OnDropped(state.Revision, isOrdered);
+            groups[new GroupId(dropped.Group)].OnDropped(state.Revision);
             onFaultPoint(SpaceFaultPoint.SpaceIsDropped);
         }
 

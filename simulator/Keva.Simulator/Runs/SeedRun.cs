@@ -190,12 +190,11 @@ internal static class SeedRun
     public static void CheckHistories(SimulatedCluster cluster, bool hasAllRevisions)
     {
         CheckHistory(cluster.History.Operations, startRevision: cluster.Plan.Age?.Revision ?? 0, hasAllRevisions);
-        var hasGaps = cluster.Rules.Raft.Configurations.HasOneOrder;
         foreach (var ofSpace in cluster.Spaces)
         {
             foreach (var (space, operations) in ofSpace.Requests.Histories)
             {
-                CheckHistory(operations, space.Start.Revision, hasAllKeys: !ofSpace.HadBurst(space) && !hasGaps);
+                CheckHistory(operations, space.Start.Revision, hasAllKeys: false);
             }
         }
     }

@@ -52,8 +52,6 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
     public void List(SimulatedMachine machine, string prefix, Action<bool> done) => List(
         machine, new KeyRange { Prefix = Encoding.UTF8.GetBytes(prefix), WithValues = true, Limit = random.Pick([2, 5, 1000]) }, done);
 
-    private static bool IsOrdered(SimulatedMachine machine) => machine.Process?.Spaces.Features.HasOneOrder == true;
-
     private static IEnumerable<long> ValuesOf(ICommand command) => command switch
     {
         SetCommand set => [ClientValue.Read(set.Value.Span)],
@@ -133,7 +131,6 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
     private void List(SimulatedMachine machine, KeyRange range, Action<bool> done)
     {
         var began = rules.Now;
-        var isOrdered = IsOrdered(machine);
         if (range.After.IsEmpty)
         {
             range = range with { KeepsMoment = random.Chance(0.5) };
@@ -163,15 +160,12 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
                     OnRead(began, key, listed.Value, listed.ModRevision, "list");
                 }
 
-                if (isOrdered)
-                {
-                    cluster.Rules.Order!.OnSeen(MovingKeys.All[key], page.StoreRevision, listed.ModRevision, "a page");
-                }
+                cluster.Rules.Order!.OnSeen(MovingKeys.All[key], page.StoreRevision, listed.ModRevision, "a page");
             }
 
             if (page.Next is { } next)
             {
-                var keepsRevision = isOrdered && !cluster.IsHealed && (range.Revision > 0 || random.Chance(0.5));
+                var keepsRevision = !cluster.IsHealed && (range.Revision > 0 || random.Chance(0.5));
                 List(machine, range with { After = next, Revision = keepsRevision ? page.StoreRevision : 0 }, done);
             }
             else
@@ -184,7 +178,7 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
     private void Write(SimulatedMachine machine, ICommand command, Action<bool> done, Atomicity atomicity = Atomicity.Always)
     {
         var request = new WriteRequest(command) { Atomicity = atomicity };
-        Send(machine, new Attempt(request, rules.Now, Number: 1) { IsOrdered = IsOrdered(machine) }, done);
+        Send(machine, new Attempt(request, rules.Now, Number: 1), done);
     }
 
     private void Send(SimulatedMachine machine, Attempt attempt, Action<bool> done) => Ask(machine, attempt.Request, reply =>
@@ -247,7 +241,7 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
                 if (step.Kind == StepKind.Get)
                 {
                     OnRead(attempt.Began, key, record.IsNone ? default : record.Value, record.IsNone ? 0 : record.ModRevision, "read");
-                    if (attempt.IsOrdered && transaction.OnlyReads)
+                    if (transaction.OnlyReads)
                     {
                         var changedAt = record.IsNone ? 0 : record.ModRevision;
                         cluster.Rules.Order!.OnSeen(MovingKeys.All[key], outcome.Revision, changedAt, "a read");
@@ -300,7 +294,5 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
     private sealed record Attempt(WriteRequest Request, long Began, int Number)
     {
         public ICommand Command => Request.Command;
-
-        public bool IsOrdered { get; init; }
     }
 }

@@ -34,7 +34,6 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, See
 
     private static readonly TimeSpan MaxThinkTime = TimeSpan.FromMilliseconds(400);
 
-    private readonly HashSet<uint> groupsWithBurst = [];
     private bool isStopped;
 
     public SpaceRequester Requests { get; } = new(cluster, random.Fork(), name);
@@ -75,9 +74,6 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, See
     }
 
     public string Describe() => Space is { } space ? new SpaceHealth(cluster, space).Describe() : "no node knows the space";
-
-    /// <summary>Whether keys outside of the space's history have taken some of its revisions.</summary>
-    public bool HadBurst(Space space) => groupsWithBurst.Contains(space.Group);
 
     /// <summary>Sends no new requests. Requests that are in flight may still end.</summary>
     public void Stop() => isStopped = true;
@@ -153,7 +149,6 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, See
     /// </summary>
     private void WriteBurst(Space space, SpaceRoute route)
     {
-        groupsWithBurst.Add(space.Group);
         var lag = cluster.Rules.Store.Revision - cluster.Rules.Spaces[new GroupId(space.Group)].Revision;
         for (var left = ExpiringKeys + (lag < MaxCatchUpLag ? Math.Max(lag, 0) : 0); left > 0; left--)
         {

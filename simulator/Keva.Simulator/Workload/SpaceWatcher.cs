@@ -1,15 +1,14 @@
-using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Raft;
+using Keva.Node.Watching;
 using Keva.Simulator.Rules;
 using Keva.Simulator.World;
 
 namespace Keva.Simulator.Workload;
 
-/// <summary>Watches all keys in all groups through the service layer. It changes from node to node, and resumes from its cursor.</summary>
+/// <summary>Watches all keys in all groups through the service layer. It changes from node to node, and resumes where it was.</summary>
 internal sealed class SpaceWatcher(SimulatedCluster cluster, SeededRandom random)
 {
-    private WatchCursor? cursor;
+    private long? known;
     private int connection;
 
     public void Start() => cluster.After(random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(4)), () =>
@@ -17,29 +16,27 @@ internal sealed class SpaceWatcher(SimulatedCluster cluster, SeededRandom random
         var current = ++connection;
         if (!cluster.IsHealed)
         {
+            var since = known;
             random.Pick(cluster.Machines).Process?.TryCall(
-                store => store.WatchGroupsAsync(default, cursor, CancellationToken.None),
-                watch => cluster.After(TimeSpan.Zero, () => OnBegun(watch, current)));
+                store => store.WatchAsync(default, since),
+                watch => cluster.After(TimeSpan.Zero, () => OnBegun(watch, since, current)));
             Start();
         }
     });
 
-    private WatchRules RulesOf(GroupWatch part) =>
-        part.Group == 0 ? cluster.Rules.Watches : cluster.Rules.Spaces[new GroupId(part.Group)].Watches;
-
-    private void OnBegun(MergedWatch watch, int current)
+    private void OnBegun(KeyWatch watch, long? since, int current)
     {
         if (watch.Error is { } error)
         {
             Rule.Require(error.Error != KevaError.BadRequest, "a watch outlasts new spaces", $"{error.Message}");
-            cursor = error.Error == KevaError.Compacted ? null : cursor;
+            known = error.Error == KevaError.Compacted ? null : known;
             return;
         }
 
-        Read(watch, watch.Watches.ToDictionary(part => part.Group, part => RulesOf(part).PositionAfter(part.Sent)), current);
+        Read(watch, cluster.Rules.Order!.OnWatched("", since ?? watch.Missed.Revision, watch.Missed), current);
     }
 
-    private void Read(MergedWatch watch, Dictionary<uint, int> positions, int current)
+    private void Read(KeyWatch watch, long revision, int current)
     {
         if (current != connection)
         {
@@ -47,24 +44,12 @@ internal sealed class SpaceWatcher(SimulatedCluster cluster, SeededRandom random
             return;
         }
 
-        while (watch.TryRead() is var (part, next, _))
+        while (watch.Changes.TryRead(out var next))
         {
-            if (watch.Watches.Count == 1)
-            {
-                part.Sent = cluster.Rules.Order!.OnWatched("", part.Sent, next, watch.Ahead);
-                continue;
-            }
-
-            foreach (var change in next.Changes.Where(change => change.Revision > part.Sent))
-            {
-                RulesOf(part).OnReceived(change, positions[part.Group]++);
-            }
-
-            part.Sent = Math.Max(part.Sent, next.Revision);
-            RulesOf(part).OnComplete(next.Revision, positions[part.Group]);
+            revision = cluster.Rules.Order!.OnWatched("", revision, next);
         }
 
-        cursor = WatchCursor.Parse(watch.Cursor);
-        cluster.After(random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(300)), () => Read(watch, positions, current));
+        known = revision;
+        cluster.After(random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(300)), () => Read(watch, revision, current));
     }
 }

@@ -78,7 +78,7 @@ internal sealed class SimulatedCluster
                 OnCommitted = entry =>
                 {
                     Rules!.Store.OnCommitted(entry);
-                    Rules.Spaces.OnCommitted(entry.Id, Rules.Store.State, Rules.Raft.Configurations.HasOneOrder);
+                    Rules.Spaces.OnCommitted(entry.Id, Rules.Store.State);
                     if (entry.Kind == EntryKind.Configuration && ClusterConfigurationCodec.TryDecode(entry.Payload.Span, out var members))
                     {
                         Rules.Spaces.OnMembers(members, QuorumGuard!.HasData);

@@ -49,7 +49,7 @@ internal sealed class Admission(FrontSetup node)
     public async ValueTask AdmitAsync(Exchange exchange)
     {
         await CheckCallerAsync(exchange);
-        if (ClosedReason is { Error: not KevaError.UpgradeNeeded })
+        if (ClosedReason is not null)
         {
             // etcd's clients use a node as soon as it accepts their connection, and they repeat no write. So wait instead of refusing.
             await opened.Task.WaitAsync(node.Http.Settings.LeaderWait, exchange.Stopping)

@@ -25,7 +25,4 @@ internal interface IKeyStore
 
     /// <summary>Watches one key. The watch may also report longer keys that begin with this key, but only within its Raft group.</summary>
     Task<KeyWatch> WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation);
-
-    /// <summary>Watches a prefix whose keys may be in several Raft groups, now or later.</summary>
-    Task<MergedWatch> WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation);
 }

@@ -9,10 +9,7 @@ namespace Keva.Node.Contracts;
 /// <summary>The requests for intervals of keys. They need one order of revisions, so they refuse the keys of spaces.</summary>
 internal interface IRangeStore
 {
-    /// <summary>
-    /// Call this before all other methods. Raises the cluster's command version if necessary, and gives an empty store a revision above 0,
-    /// as Kubernetes requires.
-    /// </summary>
+    /// <summary>Call this before all other methods. Gives an empty store a revision above 0, as Kubernetes requires.</summary>
     Task<KevaFailure?> OpenAsync();
 
     /// <param name="consistency">Counts only if the transaction cannot write.</param>

@@ -9,8 +9,8 @@ using Keva.Store.Commands;
 namespace Keva.Node.Routing;
 
 /// <summary>
-/// Raises the cluster's command version when a user first needs an opt-in command. From then on, the nodes cannot go back to a release
-/// without that command.
+/// Raises the cluster's command version for <c>keva cluster upgrade</c>. No other request may do that, because the nodes then cannot go
+/// back to a release without that version.
 /// </summary>
 /// <param name="cluster">Group 0.</param>
 /// <param name="clock">Measures the wait for the leader.</param>
@@ -18,12 +18,6 @@ internal sealed class ClusterUpgrade(IKeyStore cluster, TimeProvider clock)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(2);
-
-    /// <summary>The version that the transaction needs; null if the cluster has that version, or moves to it by itself.</summary>
-    public int? NeededFor(Transaction transaction) =>
-        CommandVersions.Of(transaction.Kind) is var version && version > CommandVersions.Automatic && version > cluster.View.CommandVersion
-            ? version
-            : null;
 
     /// <summary>Returns null once the cluster has at least this version; otherwise the error.</summary>
     public async Task<KevaFailure?> RaiseAsync(int version)
@@ -65,7 +59,7 @@ internal sealed class ClusterUpgrade(IKeyStore cluster, TimeProvider clock)
     private KevaFailure? HeldBack(int version) => cluster.View.UpgradeBlockers(version) is { Count: > 0 } members
         ? new KevaFailure(
             KevaError.UpgradeNeeded,
-            $"This needs a higher command version, and all members must run to raise it. Start {string.Join(", ", members)} with the "
-            + "release of this node. Nothing was done.")
+            $"All members must run to raise the command version. Start {string.Join(", ", members)} with the release of this node. "
+            + "Nothing was done.")
         : null;
 }

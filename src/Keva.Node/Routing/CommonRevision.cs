@@ -57,7 +57,7 @@ internal sealed class CommonRevision(IGroupRevisions stores, SpaceDirectory dire
     public async Task<KevaFailure?> ValidateReachedAsync(IEnumerable<RaftGroup> groups, long revision)
     {
         var clock = directory.Revisions;
-        var reached = clock.Features.UsesClock
+        var reached = clock.Features.HasGroups
             ? clock.Now
             : (await stores.ReadRevisionAsync(RaftGroup.Main, ReadConsistency.Stale)).StoreRevision;
         if (revision <= reached)
@@ -66,19 +66,19 @@ internal sealed class CommonRevision(IGroupRevisions stores, SpaceDirectory dire
         }
 
         var reads = await ReadAsync([.. groups], ReadConsistency.Linearizable);
-        if (clock.Features is { HasRounds: true, UsesClock: true } && revision > clock.Now)
+        if (clock.Features.HasGroups && revision > clock.Now)
         {
             // Until a round is resolved, only group 0 has its revision.
             await ReadAsync([RaftGroup.Main], ReadConsistency.Linearizable);
         }
 
         var latest = reads.Max(read => read.StoreRevision);
-        return revision <= (clock.Features.UsesClock ? clock.Now : latest)
+        return revision <= (clock.Features.HasGroups ? clock.Now : latest)
             ? null
             : reads.Select(read => read.Error).FirstOrDefault(error => error is not null) ?? NotReached(revision, latest);
     }
 
-    public static KevaFailure NotReached(long revision, long latest) => new(
+    private static KevaFailure NotReached(long revision, long latest) => new(
         KevaError.Compacted,
         $"These keys are at revision {latest}, so revision {revision} is of another space or cluster; "
         + "list the keys again, and watch from the revision of that list.")

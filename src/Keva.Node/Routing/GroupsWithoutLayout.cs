@@ -13,7 +13,7 @@ internal static class GroupsWithoutLayout
     /// <summary>The layout to copy into a backup, a report or the state of a group; null if there must be none.</summary>
     public static Layout? LayoutToCopy(SpaceTable table) => table.StoredLayout;
 
-    /// <summary>If not, the node needs no mover, and only a client's mistake explains a cursor that lacks a space.</summary>
+    /// <summary>If not, the node needs no mover.</summary>
     public static bool MayHaveMovedKeys(SpaceTable table) => table.StoredLayout is not null;
 
     /// <summary>The ranges to ask for a list. Without a layout, a page has all its keys of group 0 from one moment.</summary>

@@ -10,7 +10,7 @@ namespace Keva.Node.Routing;
 /// <summary>Serves a page of a list that has asked to keep its moment (<see cref="KeyRange.KeepsMoment"/>).</summary>
 internal sealed class KeptList(GroupStores stores, SpaceDirectory directory)
 {
-    /// <summary>A stale page over several groups has no one revision, and neither have groups that count their own revisions.</summary>
+    /// <summary>A stale page over several groups has no one revision.</summary>
     public bool CanKeep(KeyRange range, ReadConsistency consistency, SpaceTable table)
     {
         if (stores.Keepers is not { AreOnAllMembers: true } || SystemKeys.Contains(range.Prefix.Span))
@@ -24,8 +24,7 @@ internal sealed class KeptList(GroupStores stores, SpaceDirectory directory)
         }
 
         var isInOneGroup = table.Layout.OwnerOfAll(range.Prefix) is not null;
-        var hasOneRevision = range.Revision > 0 || consistency != ReadConsistency.Stale || isInOneGroup;
-        return directory.Features.HasOneOrder && hasOneRevision;
+        return range.Revision > 0 || consistency != ReadConsistency.Stale || isInOneGroup;
     }
 
     /// <summary>Completes the page that the present owners of the keys have given, and asks all replicas to keep its moment.</summary>

@@ -21,7 +21,8 @@ internal sealed class KeyRouter : IKeyStore
     private readonly CoordinatorClient coordinator;
     private readonly Rerouting rerouting;
     private readonly StoredAnswers answers;
-    private readonly Routes routes;
+    private readonly TransactionRouter transactions;
+    private readonly OrderedWatches watches;
     private readonly KeptList kept;
 
     /// <param name="timeout">How long a request waits for keys that are changing their group.</param>
@@ -40,7 +41,8 @@ internal sealed class KeyRouter : IKeyStore
         rerouting = new Rerouting(directory, timeout, clock);
         answers = new StoredAnswers(stores, directory, rerouting, clock);
         kept = new KeptList(stores, directory);
-        routes = new Routes(stores, directory, new TransactionRouter(stores, coordinator, answers, this));
+        transactions = new TransactionRouter(stores, coordinator, answers, this);
+        watches = new OrderedWatches(stores, directory);
     }
 
     /// <summary>
@@ -49,16 +51,11 @@ internal sealed class KeyRouter : IKeyStore
     /// </summary>
     public GatewayStatistics Statistics { get; init; } = new();
 
-    /// <summary>Called for each attempt. It may put other routes in place of the router's own.</summary>
-    public Func<Routes, Routes> ChooseRoutes { get; init; } = static own => own;
-
     public ClusterView View => readiness.AddTo(stores.Main.View);
 
     private bool HasGroups => directory.Features.HasGroups;
 
     private KeyGroups Groups => new(directory.Table);
-
-    private Routes Routes => ChooseRoutes(routes);
 
     public Task<WriteOutcome> WriteAsync(WriteRequest request)
     {
@@ -103,10 +100,7 @@ internal sealed class KeyRouter : IKeyStore
     public Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since = null, CancellationToken cancellation = default) =>
         SystemKeys.Contains(prefix.Span)
             ? stores.Main.WatchAsync(prefix, since, cancellation)
-            : rerouting.RetryAsync(() => Routes.WatchAsync(prefix, since, cancellation), watch => watch.Error);
-
-    public Task<MergedWatch> WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
-        rerouting.RetryAsync(() => Routes.WatchGroupsAsync(prefix, since, cancellation), watch => watch.Error);
+            : rerouting.RetryAsync(() => watches.WatchAsync(prefix, since, cancellation), watch => watch.Error);
 
     public Task<KeyWatch> WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) =>
         rerouting.RetryAsync(
@@ -131,7 +125,7 @@ internal sealed class KeyRouter : IKeyStore
             return await new BatchRouter(batch, request, stores.Main.WriteAsync).RunAsync();
         }
 
-        var outcome = await routes.Transactions.AttemptBatchAsync(Groups, request, batch);
+        var outcome = await transactions.AttemptBatchAsync(Groups, request, batch);
         if (outcome.Error is { IsWrongGroup: false, Reason: not ErrorReasons.NotTogether } failure)
         {
             return outcome with { Error = Report(failure, batch.FirstKey, Statistics.WriteFailed) };
@@ -154,7 +148,7 @@ internal sealed class KeyRouter : IKeyStore
             return DeleteEachAsync(new PrefixDeletion(stores, step.Key, transaction.Author, coordinator));
         }
 
-        return RetryWriteAsync(transaction.FirstKey, () => Routes.TransactAsync(request, transaction), transaction.OnlyReads);
+        return RetryWriteAsync(transaction.FirstKey, () => transactions.AttemptAsync(Groups, request, transaction), transaction.OnlyReads);
     }
 
     private async Task<WriteOutcome> DeleteEachAsync(PrefixDeletion deletion) =>
@@ -216,7 +210,7 @@ internal sealed class KeyRouter : IKeyStore
     {
         var table = directory.Table;
         range = WithPossibleMoment(range, consistency, table);
-        var listed = await Routes.ListAsync(new MultiGroupList(stores, table, consistency), range);
+        var listed = await new MultiGroupList(stores, table, consistency).ListAtOneRevisionAsync(range, directory);
         if (listed.Error is null && GroupsWithoutLayout.MayHaveMissedSpace(table, directory.Table))
         {
             return listed with { Error = KevaFailure.WrongGroup };

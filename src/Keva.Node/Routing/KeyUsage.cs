@@ -5,12 +5,11 @@ using Keva.Store.Layouts;
 
 namespace Keva.Node.Routing;
 
-/// <summary>Why a plan keeps a prefix in group 0. The numbers are part of the protocol between nodes.</summary>
+/// <summary>Why a plan keeps a prefix in group 0. The numbers are part of the protocol between nodes, and 2 is reserved.</summary>
 internal enum KeepReason
 {
     Asked = 0,
     Leases = 1,
-    Watches = 2,
     Sessions = 3,
     PrefixDeletes = 4,
     Transactions = 5,
@@ -99,7 +98,7 @@ internal sealed class KeyUsage
             }
         }
 
-        // The released .NET client batches single writes into transactions that only set keys, and sends them one by one after a refusal.
+        // The .NET client batches single writes into transactions that only set keys, and sends them one by one after a refusal.
         if (!transaction.If.IsEmpty || transaction.Then.Any(step => step.Kind != StepKind.Set))
         {
             RecordKeys([.. transaction.If.Select(one => one.Key), .. transaction.Then.Concat(transaction.Else).Select(one => one.Key)]);

@@ -1,6 +1,4 @@
-using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Remoting;
 using Keva.Store;
 
 namespace Keva.Node.Routing;
@@ -26,7 +24,7 @@ internal sealed class ListPrefetch(GroupStores stores, SpaceDirectory directory,
     public void Plan(SpaceTable table, IEnumerable<KeyRange> shares)
     {
         var laterPages = 0;
-        foreach (var share in LocalCapabilities.IsCommon(NodeAbilities.OrderedRequests, stores.Main.View) ? shares : [])
+        foreach (var share in shares)
         {
             RaftGroup[] remote = [.. share.Within!.Value.Home.Groups.Select(table.GroupNamed).Where(group => !directory.HasReplica(group))];
             var isFirst = fetches.Count == 0;

@@ -20,7 +20,7 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
 
     private ListPrefetch? Prefetch { get; init; }
 
-    /// <summary>For groups that share one order of revisions. Only a stale list reads each group at a moment of its own.</summary>
+    /// <summary>Only a stale list reads each group at a moment of its own.</summary>
     public async Task<ListOutcome> ListAtOneRevisionAsync(KeyRange range, SpaceDirectory directory)
     {
         var isInOneGroup = table.Layout.OwnerOfAll(range.Prefix) is not null;
@@ -59,7 +59,7 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
             failed.Key == RaftGroup.MainName || isInOneGroup || !range.SkipsUnavailable || failed.Value.IsWrongGroup;
     }
 
-    public async Task<ListOutcome> ListAsync(KeyRange range)
+    private async Task<ListOutcome> ListAsync(KeyRange range)
     {
         if (table.Layout.OwnerOfAll(range.Prefix) is { } owner)
         {

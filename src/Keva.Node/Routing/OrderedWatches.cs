@@ -1,4 +1,3 @@
-using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Routing.Merging;
 using Keva.Node.Watching;
@@ -6,23 +5,18 @@ using Keva.Store;
 
 namespace Keva.Node.Routing;
 
-/// <summary>Begins watches in a cluster whose Raft groups share one order of revisions.</summary>
+/// <summary>Begins the watch of a prefix. The changes of all Raft groups arrive in the order of their revisions.</summary>
 internal sealed class OrderedWatches(GroupStores stores, SpaceDirectory directory)
 {
-    public static readonly KevaFailure SpaceIsGone = new(
-        KevaError.Compacted, "A space with some of these keys was deleted or rebuilt; begin a new watch, and list the keys again.");
-
-    public async Task<MergedWatch> WatchAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation)
+    public async Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since, CancellationToken cancellation)
     {
-        var ahead = since?.ByGroup;
-        if (since is not null && await ValidateResumeAsync(prefix, since) is { } refusal)
+        if (since is { } revision
+            && await new CommonRevision(stores, directory).ValidateReachedAsync(GroupsOf(prefix), revision) is { } future)
         {
-            return MergedWatch.Refused(refusal);
+            return KeyWatch.Refused(future);
         }
 
-        var watch = (ahead is null ? await WatchOwnReplicaAsync(prefix, since?.Common, cancellation) : null)
-            ?? await stores.Merges!().WatchAsync(watcher => new WatchKeys(prefix, since?.Common, watcher) { Ahead = ahead }, cancellation);
-        return new MergedWatch([new GroupWatch(0, watch, since?.Common)]) { Ahead = ahead };
+        return await WatchOwnReplicaAsync(prefix, since, cancellation) ?? await stores.Merges!().WatchAsync(prefix, since, cancellation);
     }
 
     /// <summary>
@@ -46,25 +40,6 @@ internal sealed class OrderedWatches(GroupStores stores, SpaceDirectory director
 
         watch.Dispose();
         return null;
-    }
-
-    private async Task<KevaFailure?> ValidateResumeAsync(ReadOnlyMemory<byte> prefix, WatchCursor since)
-    {
-        var highest = since.Spaces.Values.Append(since.Revision).Max();
-        if (await new CommonRevision(stores, directory).ValidateReachedAsync(GroupsOf(prefix), highest) is { } future)
-        {
-            return future;
-        }
-
-        if (since.Spaces.Any(IsUnknown)
-            && (await stores.ReadRevisionAsync(RaftGroup.Main, ReadConsistency.Linearizable)).Error is { } unread)
-        {
-            return unread;
-        }
-
-        return since.Spaces.Any(IsUnknown) ? SpaceIsGone : null;
-
-        bool IsUnknown(KeyValuePair<uint, long> named) => directory.Table.Groups.All(group => group.Number != named.Key);
     }
 
     private IEnumerable<RaftGroup> GroupsOf(ReadOnlyMemory<byte> prefix)

@@ -9,7 +9,6 @@ using Keva.Node.Group.State;
 using Keva.Node.Group.Watching;
 using Keva.Node.Remoting;
 using Keva.Node.Routing.Forwarding;
-using Keva.Node.Routing.Legacy;
 using Keva.Node.Routing.Merging;
 using Keva.Node.Routing.Rounds;
 using Keva.Store;
@@ -48,7 +47,6 @@ internal sealed class RoutingActor : ReceiveActor
             message.Membership.Tell(WatchPeers.Instance, actors.Responder);
         });
         Receive<object>(question => placement.Forward(question), question => question is FindReplica or AwaitTable);
-        Receive<CountWatches>(message => Sender.Tell(new WatchCount(directory.Watches.CountAbove(message.Prefix))));
         Receive<ReadFeed>(request => Sender.Tell(groups.Feeds.Read(request)));
         Receive<AskKeyUsage>(_ => Sender.Tell(new KeyUsageReport((long)(groups.Now() - openedAt).TotalSeconds, directory.Usage.All)));
         Receive<AskUsage>(message => _ = ReportUsageAsync(setup.Statistics.MeasureUsage).PipeTo(Sender));

@@ -5,7 +5,6 @@ using Keva.Journal.Checkpoints;
 using Keva.Node.Contracts;
 using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
-using Keva.Node.Routing.Legacy;
 using Keva.Node.State;
 using Keva.Store;
 
@@ -50,7 +49,7 @@ internal sealed class SpaceDirectory
         get => table;
         set
         {
-            Revisions.Features = Features with { HasGroups = !value.IsEmpty, HasLayout = GroupsWithoutLayout.MayHaveMovedKeys(value) };
+            Revisions.Features = new ClusterFeatures(HasGroups: !value.IsEmpty, HasLayout: GroupsWithoutLayout.MayHaveMovedKeys(value));
             table = value;
             WakeWaiters();
         }
@@ -59,8 +58,6 @@ internal sealed class SpaceDirectory
     public RevisionClock Revisions { get; init; } = new(TimeProvider.System);
 
     public ClusterFeatures Features => Revisions.Features;
-
-    public OneGroupWatches Watches { get; } = new();
 
     public IActorRef MainGateway { get; set; } = ActorRefs.Nobody;
 

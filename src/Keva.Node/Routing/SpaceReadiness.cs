@@ -21,7 +21,7 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
     /// </summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
-    /// <summary>A broken link, or a leader whose release sends no reports, delays readiness by at most this time.</summary>
+    /// <summary>A broken link delays readiness by at most this time.</summary>
     private static readonly TimeSpan MaxWaitForReports = TimeSpan.FromSeconds(5);
 
     private readonly SpaceReach reach = new(directory);

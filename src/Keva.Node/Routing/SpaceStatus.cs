@@ -35,7 +35,7 @@ internal sealed record SpaceStatus(KevaFailure? Error, string? Leader, long Keys
     /// <summary>Only without a <see cref="LastEntry"/>: the node votes for no candidate whose log ends before this entry.</summary>
     public EntryId VotesFrom { get; init; }
 
-    /// <summary>Only with a <see cref="LastEntry"/>; null if the node has an older release.</summary>
+    /// <summary>Only with a <see cref="LastEntry"/>.</summary>
     public ReplicaContent? Content { get; init; }
 
     /// <summary>Only with a <see cref="LastEntry"/>: no write after this time has reached the replica. Null if that is not known.</summary>

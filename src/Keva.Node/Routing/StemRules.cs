@@ -72,8 +72,8 @@ internal static class StemRules
     }
 
     /// <summary>
-    /// Whether a cluster with rounds runs the transaction on any keys. Reads need no round, the keys of etcd's leases stay in group 0, and
-    /// the refusal of a batch tells its client that the layout has changed.
+    /// Whether the transaction may have any keys, because it can take a round. Reads need no round, the keys of etcd's leases stay in
+    /// group 0, and the refusal of a batch tells its client that the layout has changed.
     /// </summary>
     public static bool AreLiftedByRounds(Transaction transaction, Atomicity atomicity) =>
         transaction is { OnlyReads: false, IsConditionalRead: false }
@@ -90,7 +90,7 @@ internal static class StemRules
     private static bool StaysInMain(Layout layout, ReadOnlySpan<byte> key) =>
         SystemKeys.Contains(key) || (layout.Homes.At(key) == Home.Main && layout.Rules.Map.At(key) == Home.Main);
 
-    public static bool HasSpread(Layout layout, ReadOnlyMemory<byte> key, bool isPrefix) =>
+    private static bool HasSpread(Layout layout, ReadOnlyMemory<byte> key, bool isPrefix) =>
         isPrefix ? layout.Homes.In(KeyInterval.ForPrefix(key)).Any(range => range.Home.IsSpread) : HomeOf(layout, key.Span).IsSpread;
 
     /// <summary>A key or prefix of the transaction that is not together with its first key; null if there is none.</summary>
@@ -123,7 +123,7 @@ internal static class StemRules
         ReadOnlySpan<byte> StemOf(ReadOnlyMemory<byte> key) => key.Span[..(home.StemLengthOf(key.Span) ?? key.Length)];
     }
 
-    public static KevaFailure Refusal(Layout layout, ReadOnlyMemory<byte> key, string reason)
+    private static KevaFailure Refusal(Layout layout, ReadOnlyMemory<byte> key, string reason)
     {
         var prefix = KeyGroups.Excerpt(key.Span.LastIndexOfAny("/:"u8) is >= 0 and var at ? key[..(at + 1)] : key);
         var space = HomeOf(layout, key.Span).Group;

@@ -35,7 +35,7 @@ internal sealed class TransactionRouter(GroupStores stores, CoordinatorClient co
         }
 
         return transaction.IsConditionalRead
-            ? ReadAsync(groups, request, transaction, hasOneOrder: true)
+            ? ReadAsync(groups, request, transaction)
             : RefuseAsync(groups, transaction, request.Routing, refusal);
     }
 
@@ -57,7 +57,7 @@ internal sealed class TransactionRouter(GroupStores stores, CoordinatorClient co
     }
 
     /// <param name="group">The group of the first key.</param>
-    public async Task<WriteOutcome> RunAsync(RaftGroup group, WriteRequest request, Transaction transaction, bool spansGroups)
+    private async Task<WriteOutcome> RunAsync(RaftGroup group, WriteRequest request, Transaction transaction, bool spansGroups)
     {
         if (answers.RecordWrite(group, transaction) && await answers.FindDoneInGroupZeroAsync(transaction, request.Routing) is { } done)
         {
@@ -74,16 +74,15 @@ internal sealed class TransactionRouter(GroupStores stores, CoordinatorClient co
         return RetryRules.ByCoordinator(outcome.Error) ? await coordinator.WriteAsync(transaction, spansGroups: group.IsMain) : outcome;
     }
 
-    /// <param name="hasOneOrder">Whether all groups share one order of revisions.</param>
-    public Task<WriteOutcome> ReadAsync(KeyGroups groups, WriteRequest request, Transaction transaction, bool hasOneOrder)
+    private Task<WriteOutcome> ReadAsync(KeyGroups groups, WriteRequest request, Transaction transaction)
     {
-        var isAtOneRevision = hasOneOrder && request.Atomicity != Atomicity.None;
+        var isAtOneRevision = request.Atomicity != Atomicity.None;
         var each = new MultiGroupRead(stores, groups, reads => router.WriteAsync(request with { Command = reads }));
         return ConditionalRead.RunAsync(transaction, reads => each.ReadAsync(reads, isAtOneRevision));
     }
 
     // The keys may have been in one group when the client first sent this transaction.
-    public async Task<WriteOutcome> RefuseAsync(KeyGroups groups, Transaction transaction, WriteRouting routing, KevaFailure refusal) =>
+    private async Task<WriteOutcome> RefuseAsync(KeyGroups groups, Transaction transaction, WriteRouting routing, KevaFailure refusal) =>
         await answers.FindDoneInGroupZeroAsync(transaction, routing)
             ?? await answers.RefuseAsync(groups.GroupOf(transaction), transaction, refusal);
 

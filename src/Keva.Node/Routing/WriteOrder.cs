@@ -1,6 +1,5 @@
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Remoting;
 using Keva.Store;
 
 namespace Keva.Node.Routing;
@@ -9,7 +8,7 @@ namespace Keva.Node.Routing;
 /// Orders a client's write after a revision that the client has seen. The write waits until this node's counter has reached the revision,
 /// and then takes the revision along to its leader. Only time and other nodes raise the counter, so a client cannot push it.
 /// </summary>
-internal sealed class WriteOrder(IGroupRevisions groups, SpaceDirectory directory, ClusterViewHolder views, TimeProvider clock)
+internal sealed class WriteOrder(IGroupRevisions groups, SpaceDirectory directory, TimeProvider clock)
 {
     // A counter lags by the delay of a message. Such a short wait is cheaper than a request to every group.
     private static readonly TimeSpan UsualLag = TimeSpan.FromMilliseconds(100);
@@ -25,10 +24,8 @@ internal sealed class WriteOrder(IGroupRevisions groups, SpaceDirectory director
     private static readonly KevaFailure CutOff = new(
         KevaError.NotReady, "This node reaches no leader to confirm the revision in Keva-After; nothing was done, ask another node.");
 
-    private volatile Support? support;
-
     /// <summary>If false, the caller must ignore the client's revision.</summary>
-    public bool IsAvailable => directory.Features.UsesClock && IsSupportedIn(views.Current);
+    public bool IsAvailable => directory.Features.HasGroups;
 
     /// <inheritdoc cref="RevisionClock.MainRevision"/>
     public long MainRevision => Revisions.MainRevision;
@@ -92,17 +89,4 @@ internal sealed class WriteOrder(IGroupRevisions groups, SpaceDirectory director
         Revisions.AdvanceTo(read.StoreRevision);
         return read.Error is null;
     }
-
-    // Each write asks, so the members are examined only once for each view.
-    private bool IsSupportedIn(ClusterView view)
-    {
-        if (support is not { } known || !ReferenceEquals(known.View, view))
-        {
-            support = known = new Support(view, LocalCapabilities.IsCommon(NodeAbilities.OrderedRequests, view));
-        }
-
-        return known.IsCommon;
-    }
-
-    private sealed record Support(ClusterView View, bool IsCommon);
 }

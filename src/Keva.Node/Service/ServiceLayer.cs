@@ -5,7 +5,6 @@ using Keva.Node.Group.Requests;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
-using Keva.Node.Routing.Legacy;
 using Keva.Node.Routing.Merging;
 using Keva.Node.Routing.Rounds;
 using Keva.Node.Service.Access;
@@ -25,7 +24,6 @@ internal sealed class ServiceLayer
 {
     private readonly ServiceSetup setup;
     private readonly IActorRef gateway;
-    private readonly ClusterUpgrade upgrade;
     private readonly DeletionLog deletions;
 
     public ServiceLayer(ServiceSetup setup)
@@ -33,7 +31,6 @@ internal sealed class ServiceLayer
         this.setup = setup;
         gateway = setup.Actors.Get<HttpGatewayActor>();
         var groups = OpenGroups(requests: null);
-        upgrade = new ClusterUpgrade(groups.Main, setup.Clock);
         deletions = new DeletionLog(setup.AccessLogger);
         var keys = OpenKeys(groups);
         var usage = new NodeUsage(setup.Clock, setup.Memory.Budgets.MaxWatches, setup.AccessLogger);
@@ -44,9 +41,9 @@ internal sealed class ServiceLayer
         Services = new Services
         {
             Keys = keys,
-            Ranges = new RangeStore(Open(gateway), setup.Rules, upgrade, () => setup.Spaces.Table) { Deletions = deletions },
-            Operations = new OperatorServices(setup, keys, groups, upgrade),
-            Order = new WriteOrder(groups, setup.Spaces, setup.Views, setup.Clock),
+            Ranges = new RangeStore(Open(gateway), setup.Rules, () => setup.Spaces.Table) { Deletions = deletions },
+            Operations = new OperatorServices(setup, keys, groups),
+            Order = new WriteOrder(groups, setup.Spaces, setup.Clock),
             ReservedBytes = () => setup.Spaces.Table.VersionRules.ReservedBytes,
             Rules = setup.Rules,
             LockRequests = new LockRequests(setup.Clock),
@@ -81,7 +78,7 @@ internal sealed class ServiceLayer
 
     private IActorRef? FindForwarder() => setup.Actors.TryGet<ForwarderActor>(out var forwarder) ? forwarder : null;
 
-    private IActorRef? FindSuccessor() => setup.Spaces.Features.UsesClock && !setup.Views.Current.IsStopping ? FindMerges() : null;
+    private IActorRef? FindSuccessor() => setup.Spaces.Features.HasGroups && !setup.Views.Current.IsStopping ? FindMerges() : null;
 
     private GroupStores OpenGroups(RequestsUnderWay? requests) => new(
         new KeyValueService(gateway, setup.Views, setup.AnswerTimeout, setup.Clock, requests)
@@ -110,13 +107,10 @@ internal sealed class ServiceLayer
         var router = new KeyRouter(groups, setup.Spaces, setup.Readiness, coordinator, setup.LeaderWait, setup.Clock)
         {
             Statistics = setup.Statistics.Gateway,
-            ChooseRoutes = LegacyRoutes.Choose,
         };
         var writes = new WritePreparer(router)
         {
-            Upgrade = upgrade,
             Deletions = deletions,
-            NamesAuthors = () => setup.Spaces.Features.HasAuthors,
             VersionRules = () => setup.Spaces.Table.VersionRules,
             Revoked = new RevokedSessions(groups.Main, router.FindAnswerAsync),
         };

@@ -69,7 +69,7 @@ internal sealed record Services
 
     public LockDirectory LockDirectory => new(UnguardedKeys ?? Keys, Routing, Token, AwaitMembers);
 
-    public VersionHistory History => new(Keys, UnguardedKeys ?? Keys, Token, () => Operations.Directory.Table.VersionRules, Clock);
+    public VersionHistory History => new(Keys, UnguardedKeys ?? Keys, Token, () => Operations.Directory.Table.VersionRules);
 
     private AccessToken? Token { get; init; }
 

@@ -57,15 +57,6 @@ public sealed record WatchKeys(ReadOnlyMemory<byte> Prefix, long? Since, Channel
     /// <summary>Whether the group gets its keys by a move. Its replica then has no keys until it has applied a layout.</summary>
     internal bool NeedsLayout { get; init; }
 
-    /// <summary>For a watch of several groups: the groups in which the watcher has come further than <see cref="Since"/>.</summary>
-    internal IReadOnlyDictionary<uint, long>? Ahead { get; init; }
-
-    /// <summary>Whether the client has a further watch in each of the other groups. No merge may continue this one then.</summary>
-    internal bool IsOneOfSeveral { get; init; }
-
-    /// <summary>Whether the metrics count the client already, for its watch in group 0.</summary>
-    internal bool IsAdditional { get; init; }
-
     /// <summary>Whether the watcher has begun in one group, and needs no answer. It gets the missed changes through its channel.</summary>
     internal bool IsContinued { get; init; }
 }

@@ -81,17 +81,12 @@ internal sealed class KeyValueService(
     public Task<KeyWatch> WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) =>
         WatchAsync(watcher => new WatchKeys(key, since, watcher) { IsSingleKey = true }, cancellation);
 
-    public async Task<MergedWatch> WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
-        MergedWatch.FromWatch(await WatchAsync(prefix, since?.Revision, cancellation), since?.Revision);
-
-    public async Task<KeyWatch> WatchAsync(Func<ChannelWriter<KeyChanges>, WatchKeys> requestFor, CancellationToken cancellation)
+    private async Task<KeyWatch> WatchAsync(Func<ChannelWriter<KeyChanges>, WatchKeys> requestFor, CancellationToken cancellation)
     {
         var channel = Backlog.Open(MaxUnread);
         var request = requestFor(channel.Writer);
         IActorRef? successor = null;
-        channel.TryContinue = request.IsSingleKey || request.IsOneOfSeveral || SystemKeys.Contains(request.Prefix.Span)
-            ? null
-            : TryContinue;
+        channel.TryContinue = request.IsSingleKey || SystemKeys.Contains(request.Prefix.Span) ? null : TryContinue;
         bool TryContinue(long revision)
         {
             successor = FindSuccessor();
@@ -113,7 +108,7 @@ internal sealed class KeyValueService(
             if (watched.Missed is { } missed)
             {
                 // Only the node itself watches the tokens.
-                if (!request.IsAdditional && !request.Prefix.Span.SequenceEqual(SystemKeys.Tokens.Span))
+                if (!request.Prefix.Span.SequenceEqual(SystemKeys.Tokens.Span))
                 {
                     channel.CountClient();
                 }

@@ -17,8 +17,8 @@ internal static class TransactionRefusals
 
     public static KevaFailure TooManySessions { get; } = new(
         KevaError.Busy,
-        $"The cluster has {StoreLimits.MostSessions} sessions and leases already. For more, all members must be running release 0.5 or "
-        + "later; nothing was done.");
+        $"The cluster has {StoreLimits.MostSessions} sessions and leases already, and could not lift that limit. "
+        + "Nothing was done; try again.");
 
     public static KevaFailure TooManyOfSession { get; } =
         new(KevaError.Busy, $"The session has {StoreLimits.MostOfSession} keys and locks already; nothing was done.");

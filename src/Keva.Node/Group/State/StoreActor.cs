@@ -363,7 +363,6 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private void OnFindSessionKeys() => Sender.Tell(
         new SessionKeys([.. state.KeysOfSessions().Where(key => !SystemKeys.Contains(key.Span)).Take(FindSessionKeys.MaxCount)]));
 
-    // Group 0's command version counts for all groups. It is shown before the table, so a router never sees a move without its version.
     private void PublishRevision()
     {
         setup.Revisions.AdvanceTo(state.Revision);
@@ -371,10 +370,6 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         if (memory.Group == GroupId.Zero)
         {
             setup.Revisions.MainRevision = state.Revision;
-            if (checkpoints.Configuration.CommandVersion is var version && version != setup.Revisions.Features.CommandVersion)
-            {
-                setup.Revisions.Features = setup.Revisions.Features with { CommandVersion = version };
-            }
         }
     }
 

@@ -67,7 +67,7 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
 
     /// <summary>
     /// Returns what this history knows about the time before <see cref="FirstRevision"/>, for a checkpoint. The digest has the form of a
-    /// change at that revision: the deletion of an internal key. So older releases load it, show it to no watcher, and delete it in time.
+    /// change at that revision: the deletion of an internal key. So no watcher sees it.
     /// </summary>
     public KeyChange Digest()
     {

@@ -39,7 +39,7 @@ internal sealed class PurgedChanges(IReadOnlyList<KeyInterval> purged)
 
     /// <summary>
     /// A change that makes the history refuse all readers of the prefix who would need it. It has the form of a deleted space, which
-    /// leaves such a gap, too. So release 1.2 obeys it if it loads the checkpoint or gets it as a snapshot.
+    /// leaves such a gap, too.
     /// </summary>
     private static KeyChange GapOf(ReadOnlySpan<byte> prefix, long revision) =>
         new(KeyChangeKind.Deleted, revision, KeyValueRecord.KeyOnly(SystemKeys.Spaces.Span, prefix));

@@ -181,7 +181,7 @@ internal static class AnswerCodec
     public static ListOutcome DecodeList(ClientListing listing, Wire.Answer wire, DateTimeOffset now) =>
         new()
         {
-            Error = DecodeFailure(wire) ?? ValidateListOptions(listing.Range, wire),
+            Error = DecodeFailure(wire),
             Count = wire.HasCount ? wire.Count : null,
             LacksMovedKeys = wire.LacksMovedKeys,
             StoreRevision = wire.Revision,
@@ -313,9 +313,4 @@ internal static class AnswerCodec
 
     // No copy: nobody changes the bytes of a request or of a record.
     public static ByteString Bytes(ReadOnlyMemory<byte> bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
-
-    private static KevaFailure? ValidateListOptions(KeyRange range, Wire.Answer wire) =>
-        (range.WithCount && !wire.HasCount) || (range.Revision > 0 && range.Revision != wire.Revision)
-            ? new KevaFailure(KevaError.UpgradeNeeded, "A member of the space runs an older release, which has no 'count' and 'revision'.")
-            : null;
 }

@@ -269,9 +269,7 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
             return first;
         }
 
-        // A leader of release 332313e refuses writes while its replica moves away. Then the other members must take them.
-        var takesAny = request.OnlyMember.IsNone && (!request.IsWrite || (!first.IsNone && request.Group.Term is null));
-        return takesAny ? FirstAvailable(request) : NodeId.None;
+        return request.OnlyMember.IsNone && !request.IsWrite ? FirstAvailable(request) : NodeId.None;
     }
 
     private NodeId FirstAvailable(ForwardedRequest request) => request.Group.Members.FirstOrDefault(member => CanTake(member, request));

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Keva.Node.Consensus;
-using Keva.Node.Contracts;
 using Keva.Node.Platform.Remoting;
 using Keva.Node.Remoting;
 using Keva.Raft;
@@ -14,13 +13,11 @@ namespace Keva.Node.Routing.Forwarding;
 /// </summary>
 internal sealed class PeerLinks(NodeId self, IInboundPeers inbound)
 {
-    private readonly Dictionary<NodeId, NodeAbilities> connected = new() { [self] = LocalCapabilities.All };
+    private readonly HashSet<NodeId> connected = [self];
     private readonly List<Link> unflushed = [];
     private Dictionary<NodeId, Link> links = [];
 
-    public bool IsConnected(NodeId node) => connected.ContainsKey(node) && (node == self || links.ContainsKey(node));
-
-    public NodeAbilities CapabilitiesOf(NodeId node) => connected.GetValueOrDefault(node);
+    public bool IsConnected(NodeId node) => connected.Contains(node) && (node == self || links.ContainsKey(node));
 
     /// <summary>How many bytes of this actor's messages wait for the node's connection.</summary>
     public long BacklogOf(NodeId node) => links.GetValueOrDefault(node)?.Backlog.Bytes ?? 0;
@@ -36,7 +33,7 @@ internal sealed class PeerLinks(NodeId self, IInboundPeers inbound)
                     peer => links.TryGetValue(peer.Key, out var link) && link.Actor.Equals(peer.Value) ? link : new Link(peer.Value));
                 return true;
             case PeerConnected message:
-                connected[message.Peer] = message.Abilities;
+                connected.Add(message.Peer);
                 return true;
             case PeerDisconnected message:
                 connected.Remove(message.Peer);

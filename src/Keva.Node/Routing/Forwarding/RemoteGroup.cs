@@ -12,14 +12,13 @@ internal sealed class RemoteGroup(GroupId id, TimeSpan electionTimeout)
     private readonly List<NodeId> members = [];
     private NodeId leader;
     private TimeSpan heardAt;
-    private long highestTerm;
 
     public GroupId Id => id;
 
     /// <summary>The members, in the order in which to ask them.</summary>
     public IReadOnlyList<NodeId> Members => members;
 
-    /// <summary>The leader's term; null if the leader runs a release that does not report its term.</summary>
+    /// <summary>The leader's term; null until a leader has answered.</summary>
     public Term? Term { get; private set; }
 
     /// <summary>When the members were last asked who leads.</summary>
@@ -40,10 +39,10 @@ internal sealed class RemoteGroup(GroupId id, TimeSpan electionTimeout)
     /// <summary>Records what an answer says about its sender. Returns whether the answer revealed a leader.</summary>
     public bool OnAnswer(NodeId from, Wire.Answer answer, TimeSpan now)
     {
-        var named = new NodeId(answer.HasTerm || answer.Leader != 0 ? answer.Leader : answer.Status?.Judge ?? 0);
-        if (named != from || (answer.HasTerm && answer.Term < highestTerm))
+        var named = new NodeId(answer.Leader);
+        if (named != from || answer.Term < Term?.Value)
         {
-            if (from == leader && (answer.HasTerm || !named.IsNone))
+            if (from == leader)
             {
                 leader = NodeId.None;
             }
@@ -60,8 +59,7 @@ internal sealed class RemoteGroup(GroupId id, TimeSpan electionTimeout)
         var isNewLeader = LeaderAt(now) != from;
         leader = from;
         heardAt = now;
-        highestTerm = Math.Max(highestTerm, answer.Term);
-        Term = answer.HasTerm ? new Term(answer.Term) : null;
+        Term = new Term(answer.Term);
         return isNewLeader;
     }
 

@@ -7,7 +7,6 @@ using Keva.Node.Group.Feeds;
 using Keva.Node.Group.State;
 using Keva.Node.Platform.Fitness;
 using Keva.Node.Remoting;
-using Keva.Node.Routing.Legacy;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Store.Commands;
@@ -112,7 +111,7 @@ internal sealed class ResponderActor(ForwardingSetup setup, IActorRef coordinato
                 var chunkBytes = Math.Min(read.MaxBytes, setup.MaxAnswerBytes - ShortAnswerBytes);
                 Context.Parent.Tell(read with { MaxBytes = chunkBytes }, ReplyTo(requester));
                 break;
-            case var question and (AwaitTable or CountWatches or AskKeyUsage or ReadFeed or AskUsage or SumFolders or ListBackupFiles):
+            case var question and (AwaitTable or AskKeyUsage or ReadFeed or AskUsage or SumFolders or ListBackupFiles):
                 Context.Parent.Tell(question, ReplyTo(requester));
                 break;
             case ListReplica:
@@ -187,14 +186,6 @@ internal sealed class ResponderActor(ForwardingSetup setup, IActorRef coordinato
         {
             // The forwarder repeats the read. A read that waits there takes no memory for its values.
             wire = SpaceRequests.ToWire(Overloaded, default);
-        }
-
-        // An older release drops an answer with an error that it does not know. A full disk has the same HTTP status.
-        if (wire.Failure is { Error: (uint)KevaError.StoreFull } full
-            && !LocalCapabilities.SupportsStoreLimit(peers.CapabilitiesOf(requester.Node)))
-        {
-            full.Error = (uint)KevaError.DiskFull;
-            full.ClearUsed();
         }
 
         // A stuck gateway publishes no new view, so its last view may still say that this node leads.

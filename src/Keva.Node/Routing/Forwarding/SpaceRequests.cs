@@ -7,7 +7,6 @@ using Keva.Node.Gateway;
 using Keva.Node.Group.Feeds;
 using Keva.Node.Group.State;
 using Keva.Node.Platform.Remoting.Codec;
-using Keva.Node.Routing.Legacy;
 using Keva.Raft;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
@@ -71,13 +70,6 @@ internal static class SpaceRequests
         RequestKind.Create<EndWatch, object>(
             11, Delivery.Notice, end => new() { Watch = end.Watch }, wire => new(wire.Watch), (_, _) => new(), (_, _, _) => null),
         ForStatus(12, DescribeReplica.Instance),
-        RequestKind.Create<CountWatches, WatchCount>(
-            13,
-            Delivery.Survey,
-            count => new() { Keys = { Bytes(count.Prefix) } },
-            wire => wire.Keys is [var prefix] ? new(prefix.Memory) : null,
-            (answer, _) => new() { Watches = answer.Count },
-            (_, wire, _) => new(wire.Watches)),
         RequestKind.Create<AskKeyUsage, KeyUsageReport>(
             14,
             Delivery.Survey,
@@ -231,12 +223,17 @@ internal static class SpaceRequests
         },
     };
 
-    private static KeyUsageReport? DecodeUsage(Wire.Answer wire) => wire.Records.Count <= KeyUsage.MaxCount
-        && wire.Records.All(use => use.Key.Length <= LayoutRules.MaxPrefixBytes && Enum.IsDefined((KeepReason)use.Change))
-            ? new(
-                wire.HasCount ? wire.Count : null,
-                [.. wire.Records.Select(use => new KeptPrefix(use.Key.ToStringUtf8(), (KeepReason)use.Change))])
-            : null;
+    /// <summary>Leaves out the uses whose reasons this release does not know.</summary>
+    private static KeyUsageReport? DecodeUsage(Wire.Answer wire)
+    {
+        if (wire.Records.Count > KeyUsage.MaxCount || wire.Records.Any(use => use.Key.Length > LayoutRules.MaxPrefixBytes))
+        {
+            return null;
+        }
+
+        var uses = wire.Records.Select(use => new KeptPrefix(use.Key.ToStringUtf8(), (KeepReason)use.Change));
+        return new(wire.HasCount ? wire.Count : null, [.. uses.Where(use => Enum.IsDefined(use.Reason))]);
+    }
 
     private static Wire.Request EncodeListing(ClientListing listing) => new()
     {

@@ -80,7 +80,7 @@ internal sealed class MergedGroups(SpaceDirectory directory, IInternalActorRef s
     public void AdvanceToPresent(ReadOnlyMemory<byte> prefix)
     {
         var present = directory.Revisions.Now;
-        foreach (var source in directory.Features.UsesClock ? WatchSource.All(Table, prefix) : [])
+        foreach (var source in directory.Features.HasGroups ? WatchSource.All(Table, prefix) : [])
         {
             Advance(source, present);
         }

@@ -52,7 +52,7 @@ internal sealed class SharedWatch(WatchMerge merge, bool isFromNow, Action<Merge
     {
         // Until a merge has begun, its revision may prove outdated. A merge from now on may also still move its beginning.
         var covers = merge.HasBegun ? merge.Position <= since : !IsCaughtUp && merge.Position == since;
-        return !merge.IsPrivate && (since is null ? IsCaughtUp : covers);
+        return since is null ? IsCaughtUp : covers;
     }
 
     public void Add(MergeWatcher watcher)

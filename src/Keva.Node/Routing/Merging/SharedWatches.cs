@@ -45,7 +45,7 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
             return;
         }
 
-        Assign(watcher, request.Prefix.ToArray(), request.Ahead);
+        Assign(watcher, request.Prefix.ToArray());
     }
 
     public void Remove(ChannelWriter<KeyChanges> channel)
@@ -118,15 +118,15 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
 
     public void EndAll(KevaFailure failure) => byMerge.Values.ToList().ForEach(entry => End(entry.Watch, failure));
 
-    private static bool CanShare(WatchMerge merge) => merge is { HasBegun: true, IsPrivate: false, Failure: null };
+    private static bool CanShare(WatchMerge merge) => merge is { HasBegun: true, Failure: null };
 
-    private void Assign(MergeWatcher watcher, byte[] prefix, IReadOnlyDictionary<uint, long>? ahead)
+    private void Assign(MergeWatcher watcher, byte[] prefix)
     {
         byPrefix.TryAdd(prefix, []);
-        var watch = ahead is null ? byPrefix[prefix].Find(shared => shared.CanServe(watcher.KnownRevision)) : null;
+        var watch = byPrefix[prefix].Find(shared => shared.CanServe(watcher.KnownRevision));
         if (watch is null)
         {
-            var merge = new WatchMerge(groups, prefix, watcher.KnownRevision, ahead);
+            var merge = new WatchMerge(groups, prefix, watcher.KnownRevision);
             watch = new SharedWatch(merge, isFromNow: watcher.KnownRevision is null, ended => byChannel.Remove(ended.Channel));
             byPrefix[prefix].Add(watch);
             byMerge.Add(merge, (watch, 0));
@@ -145,7 +145,7 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
         Close(watch);
         foreach (var watcher in watch.Watchers)
         {
-            Assign(watcher, prefix, ahead: null);
+            Assign(watcher, prefix);
         }
     }
 

@@ -16,8 +16,7 @@ namespace Keva.Node.Routing.Merging;
 /// A new group begins at the revision at which group 0 founds it, so the merge finds the group in the table before it passes that revision.
 /// </remarks>
 /// <param name="since">The merge begins after this revision; null to begin now.</param>
-/// <param name="ahead">The groups whose changes are wanted only after a later revision.</param>
-internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefix, long? since, IReadOnlyDictionary<uint, long>? ahead)
+internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefix, long? since)
 {
     public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
@@ -45,9 +44,6 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
 
     /// <summary>Whether all groups have answered, and none of them holds the merge at its beginning.</summary>
     public bool HasBegun { get; private set; }
-
-    /// <summary>Whether some changes after <see cref="Position"/> are left out, so that no other watcher can use this merge.</summary>
-    public bool IsPrivate => ahead?.Values.Any(revision => revision > Position) == true;
 
     /// <summary>Since when the merge waits for a group; null if it does not.</summary>
     public TimeSpan? WaitingSince { get; private set; }
@@ -211,7 +207,7 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
         foreach (var source in sources.Where(source => streams.TrueForAll(stream => stream.Source.Group.Number != source.Group.Number)))
         {
             // A narrow merge must not skip the time before a group's founding, because another group had the keys then.
-            var known = Math.Max(isNarrow ? 0 : source.FoundedAt, ahead?.GetValueOrDefault(source.Group.Number) ?? 0);
+            var known = isNarrow ? 0 : source.FoundedAt;
             streams.Add(new GroupStream(source, Position is { } position ? Math.Max(position, known) : null));
         }
 

@@ -107,8 +107,6 @@ internal sealed class RoundsActor : UntypedActor, IWithTimers, IRoundPorts
             case Signal.Tick:
                 OnTick();
                 break;
-            case Signal.Check when !setup.Directory.Features.HasRounds:
-                return;
             case Signal.Check:
                 OnCheck();
                 break;

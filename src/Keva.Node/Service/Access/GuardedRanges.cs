@@ -38,7 +38,7 @@ internal sealed class GuardedRanges(IRangeStore store, AccessToken token) : IRan
 
     /// <summary>
     /// A compaction concerns the watches of all clients, so it needs the right to the key under which Kubernetes records its compactions.
-    /// For other tokens, the call succeeds without an effect, as programs for older releases expect.
+    /// For other tokens, the call succeeds without an effect, because programs with such tokens do not expect a refusal.
     /// </summary>
     public Task<RangeOutcome> CompactAsync(long revision) =>
         token.Rights.MayWrite("compact_rev_key"u8) ? store.CompactAsync(revision) : Task.FromResult(new RangeOutcome(null));

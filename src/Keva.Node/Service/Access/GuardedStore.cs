@@ -52,11 +52,6 @@ internal sealed class GuardedStore(IKeyStore store, AccessToken token) : IKeySto
             ? Task.FromResult(KeyWatch.Refused(refusal))
             : store.WatchKeyAsync(key, since, cancellation);
 
-    public Task<MergedWatch> WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
-        AuthorizePrefix(prefix.Span) is { } failure
-            ? Task.FromResult(MergedWatch.Refused(failure))
-            : store.WatchGroupsAsync(prefix, since, cancellation);
-
     private KevaFailure? Authorize(ICommand command) => command switch
     {
         SetCommand set => MissingRight.ForKey(token, set.Key.Span, isWrite: true),

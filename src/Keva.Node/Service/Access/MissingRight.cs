@@ -2,7 +2,6 @@ using System.Text;
 using Keva.Node.Base.Text;
 using Keva.Node.Gateway;
 using Keva.Node.Platform.Security;
-using Keva.Store.Commands;
 
 namespace Keva.Node.Service.Access;
 
@@ -20,10 +19,6 @@ internal static class MissingRight
             : new KevaFailure(KevaError.Forbidden, $"The token '{token.Name}' has no right '{right}'.");
         return failure with { Right = right };
     }
-
-    /// <summary>Names a right that a new token can get in this cluster.</summary>
-    public static KevaFailure ToObserve(AccessToken token, ClusterView view) =>
-        Named(token, view.CommandVersion >= CommandVersions.Authors ? AccessRights.Observe : "operate");
 
     /// <summary>Returns null if the token may use the store at all.</summary>
     public static KevaFailure? ForClient(AccessToken token) => token.Rights.IsClient ? null : Named(token, "read:…");

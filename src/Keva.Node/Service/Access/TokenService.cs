@@ -3,7 +3,6 @@ using Keva.Api;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Platform.Security;
-using Keva.Node.Remoting;
 using Keva.Store;
 using Keva.Store.Commands;
 using Microsoft.Extensions.Logging;
@@ -14,10 +13,7 @@ namespace Keva.Node.Service.Access;
 /// Creates and revokes tokens, and sets what requests without a token may do. Only administrators and the creator of the first token may
 /// call this class.
 /// </summary>
-/// <remarks>
-/// The rights of requests without a token are in the record that exists once the cluster requires tokens. Older releases ignore these
-/// rights: if the record exists, they refuse all requests without a token.
-/// </remarks>
+/// <remarks>The rights of requests without a token are in the record that exists once the cluster requires tokens.</remarks>
 /// <param name="store">The store, without any check of rights.</param>
 /// <param name="state">Knows whether an operator may create another token with the right <c>admin</c>.</param>
 internal sealed class TokenService(IKeyStore store, TokenRegistry registry, IAccessState state, TimeProvider clock, ILogger logger)
@@ -48,8 +44,7 @@ internal sealed class TokenService(IKeyStore store, TokenRegistry registry, IAcc
         TokenRequest wanted, TimeSpan? timeToLive, AccessToken? creator, string? shown)
     {
         var isOperator = registry.IsOperatorSecret(shown);
-        if ((ValidateRequest(wanted) ?? ValidateCreator(creator, wanted) ?? ValidateSecret(wanted.Token, isOperator)
-            ?? ValidateVersion(wanted.Allow)) is { } refusal)
+        if ((ValidateRequest(wanted) ?? ValidateCreator(creator, wanted) ?? ValidateSecret(wanted.Token, isOperator)) is { } refusal)
         {
             return (null, refusal);
         }
@@ -147,37 +142,18 @@ internal sealed class TokenService(IKeyStore store, TokenRegistry registry, IAcc
     }
 
     /// <summary>Why requests without a token cannot have these rights; null if they can.</summary>
-    public KevaFailure? ValidateAnonymous(string[] rights)
+    private static KevaFailure? ValidateAnonymous(string[] rights)
     {
         if (rights.Length > AccessRights.MaxCount)
         {
             return Invalid($"Requests without a token have at most {AccessRights.MaxCount} rights.");
         }
 
-        if (rights.Select(right => AccessRights.ValidateAnonymous(right ?? "")).OfType<string>().FirstOrDefault() is { } problem)
-        {
-            return Invalid($"'anonymous' cannot be read: {problem}.");
-        }
-
-        // A member of an older release would refuse the requests that other nodes serve.
-        var unable = store.View.Members
-            .Where(member => member.Status != MemberStatus.Joining && member.Capabilities?.HasFlag(NodeAbilities.AnonymousRights) != true)
-            .Select(member => member.Name)
-            .ToArray();
-        return rights is [] || unable is [] ? ValidateVersion(rights) : new KevaFailure(
-            KevaError.UpgradeNeeded,
-            $"Nodes of older releases refuse all requests without a token: {string.Join(", ", unable)} must run the present release, and "
-            + "answer. Nothing was done.");
+        var problem = rights.Select(right => AccessRights.ValidateAnonymous(right ?? "")).OfType<string>().FirstOrDefault();
+        return problem is null ? null : Invalid($"'anonymous' cannot be read: {problem}.");
     }
 
     private static KevaFailure Invalid(string message) => new(KevaError.BadRequest, message);
-
-    private KevaFailure? ValidateVersion(IEnumerable<string> rights) =>
-        rights.Contains(AccessRights.Observe, StringComparer.Ordinal) && store.View.CommandVersion < CommandVersions.Authors
-            ? new KevaFailure(
-                KevaError.UpgradeNeeded,
-                "Older releases do not know the right 'observe'. Run keva cluster upgrade first, or give 'operate'. Nothing was done.")
-            : null;
 
     // The operator's secret works once. So its owner saves a token first, and then a lost answer locks nobody out.
     private KevaFailure? ValidateSecret(string? chosen, bool isOperator) =>
@@ -207,7 +183,7 @@ internal sealed class TokenService(IKeyStore store, TokenRegistry registry, IAcc
             : null;
     }
 
-    private KevaFailure? ValidateCreator(AccessToken? creator, TokenRequest wanted)
+    private static KevaFailure? ValidateCreator(AccessToken? creator, TokenRequest wanted)
     {
         if (creator is not null)
         {

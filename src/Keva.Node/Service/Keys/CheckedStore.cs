@@ -1,14 +1,8 @@
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Group.Requests;
-using Keva.Node.Routing;
-using Keva.Node.Service.Access;
-using Keva.Node.Service.Sessions;
 using Keva.Node.Watching;
-using Keva.Store;
 using Keva.Store.Batches;
 using Keva.Store.Commands;
-using Keva.Store.Versions;
 
 namespace Keva.Node.Service.Keys;
 
@@ -59,11 +53,6 @@ internal sealed class CheckedStore(IKeyStore store, WritePreparer writes, Reques
         rules.CheckPrefix(key.Span) is { } failure
             ? Task.FromResult(KeyWatch.Refused(failure))
             : store.WatchKeyAsync(key, since, cancellation);
-
-    public Task<MergedWatch> WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
-        rules.CheckPrefix(prefix.Span) is { } failure
-            ? Task.FromResult(MergedWatch.Refused(failure))
-            : store.WatchGroupsAsync(prefix, since, cancellation);
 
     private Task<WriteOutcome> WriteGuardedAsync(WriteRequest request, Transaction transaction) =>
         KeptLifetimes.RunAsync(transaction, guarded => WriteAsync(request with { Command = guarded }));

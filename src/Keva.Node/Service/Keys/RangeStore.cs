@@ -2,7 +2,6 @@ using Keva.Node.Contracts;
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
-using Keva.Node.Routing;
 using Keva.Node.Service.Access;
 using Keva.Node.Watching;
 using Keva.Store;
@@ -12,8 +11,7 @@ using Keva.Store.Ranges;
 namespace Keva.Node.Service.Keys;
 
 /// <summary>Checks the requests for intervals of keys, and passes them to group 0.</summary>
-internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, ClusterUpgrade upgrade, Func<SpaceTable> spaces)
-    : IRangeStore
+internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Func<SpaceTable> spaces) : IRangeStore
 {
     private static readonly RangeResult PlainPutResult = new(true, [new RangeStepResult([])]);
 
@@ -23,12 +21,7 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
 
     public async Task<KevaFailure?> OpenAsync()
     {
-        if (await upgrade.RaiseAsync(CommandVersions.Ranges) is { } failure)
-        {
-            return failure;
-        }
-
-        var read = await cluster.GetAsync(SystemKeys.Floor, ReadConsistency.Stale);
+        var read = await cluster.GetAsync(SystemKeys.Floor);
         return read is { Error: null, StoreRevision: 0 } ? (await cluster.TransactAsync(CompactionFloor.Creation)).Error : read.Error;
     }
 
@@ -88,12 +81,6 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
 
     private async Task<RangeOutcome> WriteAsync(RangeTransaction transaction, Patience patience)
     {
-        if (CommandVersions.Of(transaction.Kind) is > CommandVersions.Ranges and var needed && needed > cluster.View.CommandVersion
-            && await upgrade.RaiseAsync(needed) is { } heldBack)
-        {
-            return new RangeOutcome(heldBack);
-        }
-
         if (spaces().VersionRules.Concern(transaction))
         {
             transaction = transaction with { Author = transaction.Caller ?? "" };

@@ -1,7 +1,6 @@
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
-using Keva.Node.Routing;
 using Keva.Node.Service.Access;
 using Keva.Node.Service.Sessions;
 using Keva.Store;
@@ -11,25 +10,12 @@ using Keva.Store.Versions;
 
 namespace Keva.Node.Service.Keys;
 
-/// <summary>
-/// Prepares a client's valid write for the log, and passes it on. The command gets its author, and the cluster gets the command version
-/// that the command needs.
-/// </summary>
+/// <summary>Prepares a client's valid write for the log, and passes it on. The command gets its author.</summary>
 internal sealed class WritePreparer(IKeyStore store)
 {
-    private static readonly KevaFailure LacksBatches = new(
-        KevaError.UpgradeNeeded,
-        $"This request needs command version {CommandVersions.Batches}; nothing was done. Use /v1/storage/batch, or: keva cluster upgrade");
-
-    /// <summary>Raises the command version for opt-in commands; null if the store below has no command version.</summary>
-    public ClusterUpgrade? Upgrade { get; init; }
-
     public DeletionLog? Deletions { get; init; }
 
     public RevokedSessions? Revoked { get; init; }
-
-    /// <summary>Whether all members can read a command that names its author.</summary>
-    public Func<bool> NamesAuthors { get; init; } = static () => false;
 
     public Func<VersionRules> VersionRules { get; init; } = static () => Store.Versions.VersionRules.None;
 
@@ -38,7 +24,7 @@ internal sealed class WritePreparer(IKeyStore store)
         SetCommand set when HasVersions(set.Key) => WriteWithAuthorAsync(request, TransactionStep.Set(set.Key, set.Value)),
         DeleteCommand delete when HasVersions(delete.Key) => WriteWithAuthorAsync(request, TransactionStep.Delete(delete.Key)),
         Transaction transaction => TransactAsync(request, transaction),
-        WriteBatch batch => WriteBatchAsync(request with { Command = batch with { Author = AuthorOf(request) } }),
+        WriteBatch batch => store.WriteAsync(request with { Command = batch with { Author = AuthorOf(request) } }),
         _ => store.WriteAsync(request),
     };
 
@@ -60,25 +46,9 @@ internal sealed class WritePreparer(IKeyStore store)
         };
     }
 
-    /// <summary>A batch is only a faster form of calls that older releases serve, too. So it never raises the command version.</summary>
-    private async Task<WriteOutcome> WriteBatchAsync(WriteRequest request)
-    {
-        if (store.View.CommandVersion < CommandVersions.Batches)
-        {
-            // This node may be the last to hear of an upgrade. After a linearizable read, it knows.
-            var read = await store.GetAsync(SystemKeys.WantedVersion);
-            if (store.View.CommandVersion < CommandVersions.Batches)
-            {
-                return WriteOutcome.Failed(read.Error ?? LacksBatches);
-            }
-        }
-
-        return await store.WriteAsync(request);
-    }
-
     private Task<WriteOutcome> TransactAsync(WriteRequest request, Transaction transaction)
     {
-        if ((!transaction.IdempotencyKey.IsEmpty && NamesAuthors()) || VersionRules().Concern(transaction))
+        if (!transaction.IdempotencyKey.IsEmpty || VersionRules().Concern(transaction))
         {
             transaction = transaction with { Author = AuthorOf(request) };
             request = request with { Command = transaction };
@@ -103,49 +73,19 @@ internal sealed class WritePreparer(IKeyStore store)
     private Task<WriteOutcome> TransactAdmittedAsync(WriteRequest request, Transaction transaction)
     {
         var createsSession = transaction.Then is [{ Kind: StepKind.Set } only] && SystemKeys.IsSession(only.Key.Span, out _);
-        return Upgrade is not null && createsSession ? CreateSessionAsync(request, transaction) : SendAsync(request, transaction);
+        return createsSession ? CreateSessionAsync(request) : store.WriteAsync(request);
     }
 
-    /// <summary>If the cluster has as many sessions as older releases allow, lifts that limit. This ends the way back to them.</summary>
-    private async Task<WriteOutcome> CreateSessionAsync(WriteRequest request, Transaction creation)
+    /// <summary>The store limits the number of sessions until a record lifts that limit. A replay of old entries needs the limit.</summary>
+    private async Task<WriteOutcome> CreateSessionAsync(WriteRequest request)
     {
-        var outcome = await SendAsync(request, creation);
+        var outcome = await store.WriteAsync(request);
         if (outcome.Error != TransactionRefusals.TooManySessions)
         {
             return outcome;
         }
 
-        if (await Upgrade!.RaiseAsync(CommandVersions.UnlimitedSessions) is not null)
-        {
-            return outcome;
-        }
-
         var lifted = await store.TransactAsync(Transaction.Of(TransactionStep.Set(SystemKeys.UnlimitedSessions, default)));
-        return lifted.Error is null ? await SendAsync(request, creation) : outcome;
-    }
-
-    private Task<WriteOutcome> SendAsync(WriteRequest request, Transaction transaction)
-    {
-        if (Upgrade?.NeededFor(transaction) is not { } version)
-        {
-            return store.WriteAsync(request);
-        }
-
-        // A client that may only read must not end the way back to an older release. A read can be repeated, so it needs no idempotency
-        // record.
-        return transaction.IsConditionalRead ? ReadWithoutLogAsync(request, transaction) : UpgradeAndSendAsync(request, version);
-    }
-
-    private Task<WriteOutcome> ReadWithoutLogAsync(WriteRequest request, Transaction transaction) =>
-        ConditionalRead.RunAsync(transaction, reads => store.WriteAsync(request with { Command = reads }));
-
-    private async Task<WriteOutcome> UpgradeAndSendAsync(WriteRequest request, int version)
-    {
-        if (await Upgrade!.RaiseAsync(version) is { } failure)
-        {
-            return WriteOutcome.Failed(failure);
-        }
-
-        return await store.WriteAsync(request);
+        return lifted.Error is null ? await store.WriteAsync(request) : outcome;
     }
 }

@@ -4,7 +4,6 @@ using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Platform.Security;
-using Keva.Node.Remoting;
 using Keva.Node.Service.Access;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -55,7 +54,7 @@ internal sealed class LockDirectory(IKeyStore store, WriteRouting routing, Acces
             return MissingRight.Named(token, "operate");
         }
 
-        if ((Authorize(name, isWrite: true) ?? ValidateMembers(store.View)) is { } refusal)
+        if (Authorize(name, isWrite: true) is { } refusal)
         {
             return refusal;
         }
@@ -84,21 +83,6 @@ internal sealed class LockDirectory(IKeyStore store, WriteRouting routing, Acces
 
         Task<WriteOutcome> MarkAsync(TransactionStep step) =>
             store.TransactAsync(new Transaction([Condition.IsFirst(holder.Key)], [step], []), routing);
-    }
-
-    private static KevaFailure? ValidateMembers(ClusterView view)
-    {
-        // The release of a silent member is unknown. But no release without revocations can serve at this command version.
-        var excludesOlderReleases = view.CommandVersion >= CommandVersions.Compaction;
-        var unable = view.Members
-            .Where(member => view.IsMember(member.Id)
-                && !(member.Capabilities?.HasFlag(NodeAbilities.SessionRevocation) ?? excludesOlderReleases))
-            .Select(member => member.Name)
-            .ToArray();
-        return unable is [] ? null : new KevaFailure(
-            KevaError.UpgradeNeeded,
-            $"Nodes of older releases would renew a revoked session: {string.Join(", ", unable)} must run the present release, and "
-            + "answer. Nothing was done.");
     }
 
     private KevaFailure? Authorize(byte[] name, bool isWrite) => token is null ? null : MissingRight.ForKey(token, name, isWrite);

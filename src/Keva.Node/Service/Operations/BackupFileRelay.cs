@@ -2,7 +2,6 @@ using Akka.Hosting;
 using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Remoting;
 using Keva.Node.Routing.Forwarding;
 
 namespace Keva.Node.Service.Operations;
@@ -28,14 +27,9 @@ internal sealed class BackupFileRelay(IReadOnlyActorRegistry actors, ClusterView
             return Refuse(view.IsReady ? KevaError.NotFound : KevaError.NotReady, $"This node knows no member '{name}'.");
         }
 
-        if (member.Capabilities is not { } capabilities || !actors.TryGet<ForwarderActor>(out var forwarder))
+        if (member.Capabilities is null || !actors.TryGet<ForwarderActor>(out var forwarder))
         {
             return Refuse(KevaError.NotReady, $"This node has no connection to {name}.");
-        }
-
-        if (!capabilities.HasFlag(NodeAbilities.BackupFiles))
-        {
-            return Refuse(KevaError.UpgradeNeeded, $"{name} runs a release before 1.3, and gives its files only at its own address.");
         }
 
         var answer = await forwarder.AskWithinAsync<BackupFileAnswer>(new AskMember(member.Id, request), Timeout, clock);

@@ -30,7 +30,7 @@ internal sealed class OperatorServices
 
     /// <param name="keys">The whole store.</param>
     /// <param name="groups">The Raft groups one by one, past the rules and the router.</param>
-    public OperatorServices(ServiceSetup setup, IKeyStore keys, GroupStores groups, ClusterUpgrade upgrade)
+    public OperatorServices(ServiceSetup setup, IKeyStore keys, GroupStores groups)
     {
         this.setup = setup;
         this.groups = groups;
@@ -40,7 +40,7 @@ internal sealed class OperatorServices
         var replicas = new ReplicaSurvey(Views, Directory, actors, clock);
         var barrier = new ReplicaBarrier(Views, Directory, actors, clock);
         snapshots = new SpaceSnapshots(groups, Directory, setup.RequestTimeout + ServiceSetup.AnswerGrace, clock);
-        Upgrade = upgrade;
+        Upgrade = new ClusterUpgrade(groups.Main, clock);
         Members = new ClusterService(setup.NodeActor, actors, Views, MembershipTimeout, clock, setup.OnLeft);
         Gossip = new GossipService(actors, setup.RequestTimeout, setup.Admission);
         Events = new ClusterEventService(actors.Get<HttpGatewayActor>(), setup.RequestTimeout);

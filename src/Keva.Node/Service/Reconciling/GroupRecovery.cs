@@ -65,7 +65,7 @@ internal sealed class GroupRecovery(ReconcilerSetup setup, InventoryTaker stock)
         {
             return new Finding(
                 $"The recovery of spaces and parts waits for the replicas and backups of {NameList.Join(missing)}.",
-                $"Start these nodes, with the same desired state. If they run release 1.2, use {RecoveryAdvice.ManualRepair}.");
+                "Start these nodes, with the same desired state.");
         }
 
         try

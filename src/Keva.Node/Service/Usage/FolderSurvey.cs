@@ -4,7 +4,6 @@ using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Group.State;
-using Keva.Node.Remoting;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Store;
@@ -105,7 +104,7 @@ internal sealed class FolderSurvey(ServiceSetup setup, IKeyStore keys)
     /// <summary>A list brings all its groups to one revision. Returns 0 if that fails, or if one group has all keys.</summary>
     private async Task<long> FindCommonRevisionAsync(ReadOnlyMemory<byte> prefix)
     {
-        if (!setup.Spaces.Features.UsesClock || new KeyGroups(setup.Spaces.Table).IsInOneGroup(prefix, out _))
+        if (!setup.Spaces.Features.HasGroups || new KeyGroups(setup.Spaces.Table).IsInOneGroup(prefix, out _))
         {
             return 0;
         }
@@ -132,11 +131,11 @@ internal sealed class FolderSurvey(ServiceSetup setup, IKeyStore keys)
         }
 
         var view = setup.Views.Current;
-        var able = SpaceMembers.Possible(space)
+        var connected = SpaceMembers.Possible(space)
             .Select(view.FindMember)
             .OfType<MemberView>()
-            .Where(member => member.Id != view.Self && member.Capabilities?.HasFlag(NodeAbilities.Usage) == true);
-        foreach (var member in able.OrderBy(member => member.Status != MemberStatus.Up))
+            .Where(member => member.Id != view.Self && member.Capabilities is not null);
+        foreach (var member in connected.OrderBy(member => member.Status != MemberStatus.Up))
         {
             sums = await AskAsync<ForwarderActor>(new AskMember(member.Id, request));
             if (sums is not null)

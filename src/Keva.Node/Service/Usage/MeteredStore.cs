@@ -53,12 +53,6 @@ internal sealed class MeteredStore(IKeyStore store, RequestMeter meter) : IKeySt
     public Task<KeyWatch> WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) =>
         meter.WatchAsync(() => store.WatchKeyAsync(key, since, cancellation));
 
-    public Task<MergedWatch> WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
-        meter.WatchAsync(
-            () => store.WatchGroupsAsync(prefix, since, cancellation),
-            static merged => merged.Error is null ? merged.Watches[0].Watch : null,
-            MergedWatch.Refused);
-
     /// <summary>Each step is a call of its own, so a key counts as often as it appears.</summary>
     private void NoteEachKey(Transaction calls)
     {

@@ -85,13 +85,12 @@ internal sealed class RequestMeter
     }
 
     /// <summary>Begins a watch, if the caller may have another one. The watch counts until it is disposed of.</summary>
-    /// <param name="first">Returns the watch whose end counts; null if the result is a refusal.</param>
-    public async Task<T> WatchAsync<T>(Func<Task<T>> begin, Func<T, KeyWatch?> first, Func<KevaFailure, T> refuse)
+    public async Task<KeyWatch> WatchAsync(Func<Task<KeyWatch>> begin)
     {
         Caller? holder = Caller;
         if (!usage.Watches.TryTake(holder, 1))
         {
-            return refuse(new KevaFailure(
+            return KeyWatch.Refused(new KevaFailure(
                 KevaError.Busy,
                 $"This node has {CountText.Of(usage.Watches.Limit, "watch", "watches")} already, "
                 + $"and {holder} has {holder.Held(Resource.Watches)} of them. End some, or watch another node."));
@@ -100,10 +99,10 @@ internal sealed class RequestMeter
         KeyWatch? begun = null;
         try
         {
-            var result = await begin();
-            begun = first(result);
+            var watch = await begin();
+            begun = watch.Error is null ? watch : null;
             begun?.OnDispose(GiveBack);
-            return result;
+            return watch;
         }
         finally
         {
@@ -122,7 +121,4 @@ internal sealed class RequestMeter
             }
         }
     }
-
-    public Task<KeyWatch> WatchAsync(Func<Task<KeyWatch>> begin) =>
-        WatchAsync(begin, static watch => watch.Error is null ? watch : null, KeyWatch.Refused);
 }

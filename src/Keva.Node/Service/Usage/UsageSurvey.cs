@@ -2,7 +2,6 @@ using Keva.Api;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Platform.Usage;
-using Keva.Node.Remoting;
 using Keva.Node.Routing.Forwarding;
 
 namespace Keva.Node.Service.Usage;
@@ -90,8 +89,7 @@ internal sealed class UsageSurvey(ServiceSetup setup, NodeUsage usage)
 
     private async Task<UsageModel?> AskAsync(MemberView member)
     {
-        var canAnswer = member.Capabilities?.HasFlag(NodeAbilities.Usage) == true;
-        if (!canAnswer || !setup.Actors.TryGet<ForwarderActor>(out var others))
+        if (member.Capabilities is null || !setup.Actors.TryGet<ForwarderActor>(out var others))
         {
             return null;
         }

@@ -13,7 +13,7 @@ namespace Keva.Node.Service.Versions;
 /// <param name="keys">The store with the client's rights.</param>
 /// <param name="unguarded">The store without any check of rights.</param>
 /// <param name="token">Null if the client has all rights.</param>
-internal sealed class VersionHistory(IKeyStore keys, IKeyStore unguarded, AccessToken? token, Func<VersionRules> rules, TimeProvider clock)
+internal sealed class VersionHistory(IKeyStore keys, IKeyStore unguarded, AccessToken? token, Func<VersionRules> rules)
 {
     private const int MaxPageBytes = 4 << 20;
 
@@ -58,18 +58,9 @@ internal sealed class VersionHistory(IKeyStore keys, IKeyStore unguarded, Access
             return (null, WriteOutcome.Failed(refusal));
         }
 
-        var step = target!.Kind == KeyChangeKind.Set ? TransactionStep.Set(key, target.Value) : TransactionStep.Delete(key);
-        if (step.Kind == StepKind.Set && page.Current != 0)
-        {
-            var present = await unguarded.ListAsync(new KeyRange { Prefix = key, Limit = 1 });
-            if (present.Keys is not [var listed] || listed.ModRevision != page.Current)
-            {
-                return (target, WriteOutcome.Failed(present.Error ?? HasChanged));
-            }
-
-            step = WithLifetimeOf(listed, step);
-        }
-
+        var step = target!.Kind == KeyChangeKind.Set
+            ? TransactionStep.Set(key, target.Value) with { KeepsLifetime = page.Current != 0 }
+            : TransactionStep.Delete(key);
         var outcome = await keys.TransactAsync(new Transaction([Condition.RevisionIs(key, page.Current)], [step], []), routing);
         if (outcome is { Error: null, Transaction.Succeeded: false })
         {
@@ -136,18 +127,6 @@ internal sealed class VersionHistory(IKeyStore keys, IKeyStore unguarded, Access
 
     private static bool IsOnPage(KeyVersion version, HistoryQuery query) =>
         query.After is null || NewestFirst.Compare(version, query.After) > 0;
-
-    /// <summary>A revert must not raise the command version. So in an older cluster, the set names the time that is left.</summary>
-    private TransactionStep WithLifetimeOf(ListedKey present, TransactionStep set)
-    {
-        if (keys.View.CommandVersion >= CommandVersions.KeptLifetimes)
-        {
-            return set with { KeepsLifetime = true };
-        }
-
-        var timeLeft = present.EndsAt is { } end ? Math.Max(1, (long)(end - clock.GetUtcNow()).TotalMilliseconds) : 0;
-        return set with { TimeToLive = timeLeft, Session = present.Session };
-    }
 
     /// <summary>
     /// Finds the version to which a revert returns: the last value that differs from the present one. Only if the key has no other value,

@@ -18,10 +18,6 @@ internal sealed class VersionRuleService(IKeyStore cluster, SpaceDirectory direc
     private static readonly KevaFailure NoSuchRule = new(
         KevaError.NotFound, "No rule has exactly this prefix; 'keva kv versions list' shows the rules.");
 
-    private static readonly KevaFailure NotUpgraded = new(
-        KevaError.UpgradeNeeded,
-        "Older releases do not know versions. Once all nodes run this release, run keva cluster upgrade. Nothing was done.");
-
     private VersionRules Rules => directory.Table.VersionRules;
 
     public async Task<(VersionRulesModel? Rules, KevaFailure? Failure)> ListAsync()
@@ -148,11 +144,6 @@ internal sealed class VersionRuleService(IKeyStore cluster, SpaceDirectory direc
 
         var table = directory.Table;
         var overlapping = Rules.Overlapping(rule.PrefixBytes).FirstOrDefault(other => other.Prefix != rule.Prefix);
-        if (cluster.View.CommandVersion < CommandVersions.Authors)
-        {
-            return NotUpgraded;
-        }
-
         if (rule.Prefix.EndsWith('*'))
         {
             return new KevaFailure(KevaError.BadRequest, "Give the prefix without a star at its end, as in settings/.");

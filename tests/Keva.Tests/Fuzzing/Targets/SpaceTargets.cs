@@ -1,5 +1,4 @@
 using System.Text;
-using Keva.Node.Contracts;
 using Keva.Node.Fronts.Http.Routes.Keys;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Repairs;
@@ -134,9 +133,10 @@ internal static class SpaceTargets
         using (meter.Measure())
         {
             position = ResumePoint.Parse(text);
+            FuzzCheck.That(position is null || !ResumePoint.HasRevisionPerGroup(text), "no valid id is outdated");
         }
 
-        FuzzCheck.That(position is null || position.Counts.Values.All(count => count >= 0), "no count is negative");
+        FuzzCheck.That(position is null or { Revision: >= 0, Count: >= 0 }, "no number is negative");
         return position is null ? FuzzOutcome.Refused("") : FuzzOutcome.Accepted;
     }
 

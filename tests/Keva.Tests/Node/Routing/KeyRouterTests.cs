@@ -4,7 +4,6 @@ using Akka.Hosting;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Routing;
-using Keva.Node.Routing.Legacy;
 using Keva.Node.Routing.Rounds;
 using Keva.Node.Service.Keys;
 using Keva.Store;
@@ -18,19 +17,17 @@ public sealed class KeyRouterTests
 {
     private readonly ScriptedKeyValueService cluster = new();
     private readonly Dictionary<SpaceRoute, ScriptedKeyValueService> spaces = new(ReferenceEqualityComparer.Instance);
-    private readonly SpaceDirectory directory = new();
     private readonly ManualTime clock = new();
+    private readonly SpaceDirectory directory;
     private readonly KeyRouter store;
 
     public KeyRouterTests()
     {
         var timeout = TimeSpan.FromSeconds(20);
+        directory = new SpaceDirectory { Revisions = new RevisionClock(clock) };
         var groups = new GroupStores(cluster, directory, timeout, clock, route => spaces[route]);
         var coordinator = new CoordinatorClient(new ActorRegistry(), new ClusterViewHolder(cluster.View), timeout, clock, new());
-        store = new KeyRouter(groups, directory, new SpaceReadiness(directory, clock), coordinator, timeout, clock)
-        {
-            ChooseRoutes = LegacyRoutes.Choose,
-        };
+        store = new KeyRouter(groups, directory, new SpaceReadiness(directory, clock), coordinator, timeout, clock);
     }
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
@@ -47,12 +44,15 @@ public sealed class KeyRouterTests
     private async Task<ScriptedKeyValueService> CreateAsync(string prefix, bool isKnown = true)
     {
         Assert.Null((await cluster.TransactAsync(Transaction.Of(TransactionStep.CreateSpace(Bytes(prefix), default)))).Error);
-        var route = new SpaceRoute(ActorRefs.Nobody, null!, null);
+        var route = new SpaceRoute(ActorRefs.Nobody, null!, new SpaceReplica(null!, ActorRefs.Nobody, null!));
         spaces.Add(route, new ScriptedKeyValueService());
         directory.Set(cluster.Spaces.Find(Bytes(prefix))!.Group, route);
         directory.Table = isKnown ? cluster.Spaces : directory.Table;
         return spaces[route];
     }
+
+    private Task<WriteOutcome> WithoutRoundAsync(Transaction transaction) =>
+        store.WriteAsync(new WriteRequest(transaction) { Atomicity = Atomicity.None });
 
     private async Task SetAsync(params string[] keys)
     {
@@ -121,7 +121,7 @@ public sealed class KeyRouterTests
     }
 
     [Fact]
-    public async Task A_transaction_that_a_new_space_divides_is_refused()
+    public async Task A_batch_that_a_new_space_divides_is_refused()
     {
         await CreateAsync("a/");
         await CreateAsync("cache/", isKnown: false);
@@ -131,7 +131,7 @@ public sealed class KeyRouterTests
             return Task.CompletedTask;
         };
 
-        var both = await store.TransactAsync(new Transaction([], [Set("x"), Set("cache/x")], []));
+        var both = await WithoutRoundAsync(new Transaction([], [Set("x"), Set("cache/x")], []));
         directory.Table = SpaceTable.Empty;
         var prefix = await store.TransactAsync(Transaction.Of(TransactionStep.DeletePrefix(Bytes("c"))));
 
@@ -158,14 +158,14 @@ public sealed class KeyRouterTests
     }
 
     [Fact]
-    public async Task A_retried_transaction_gets_its_first_result_after_a_new_space_separates_its_keys()
+    public async Task A_retried_batch_gets_its_first_result_after_a_new_space_separates_its_keys()
     {
         var move = new Transaction([], [Set("done/1"), TransactionStep.Delete(Bytes("jobs/1"))], []) { IdempotencyKey = Bytes("client.1") };
         var first = await store.TransactAsync(move);
         await CreateAsync("jobs/");
 
-        var again = await store.TransactAsync(move);
-        var other = await store.TransactAsync(move with { IdempotencyKey = Bytes("client.2") });
+        var again = await WithoutRoundAsync(move);
+        var other = await WithoutRoundAsync(move with { IdempotencyKey = Bytes("client.2") });
 
         Assert.Equal((null, first.Revision), (again.Error, again.Revision));
         Assert.Equal(KevaError.BadRequest, other.Error?.Error);
@@ -224,12 +224,12 @@ public sealed class KeyRouterTests
     [InlineData("a/1 x")]
     [InlineData("a/1 b/1")]
     [InlineData("x b/1")]
-    public async Task A_transaction_that_changes_keys_of_several_groups_is_refused_and_does_nothing(string keys)
+    public async Task A_batch_that_changes_keys_of_several_groups_is_refused_and_does_nothing(string keys)
     {
         await CreateAsync("a/");
         await CreateAsync("b/");
 
-        var outcome = await store.TransactAsync(new Transaction([], [.. keys.Split(' ').Select(Set)], []));
+        var outcome = await WithoutRoundAsync(new Transaction([], [.. keys.Split(' ').Select(Set)], []));
 
         Assert.Equal(KevaError.BadRequest, outcome.Error?.Error);
         Assert.All(keys.Split(' '), key => Assert.Contains($"'{key}'", outcome.Error!.Message, StringComparison.Ordinal));
@@ -250,14 +250,14 @@ public sealed class KeyRouterTests
     }
 
     [Fact]
-    public async Task The_router_refuses_session_keys_in_a_space_and_prefix_deletions_across_groups()
+    public async Task A_space_takes_no_key_of_a_lease_and_deletes_only_its_own_keys()
     {
         var cache = await CreateAsync("cache/");
         await SetAsync("cache/x", "c");
 
-        Assert.Equal(KevaError.BadRequest, (await store.TransactAsync(Transaction.Of(Set("cache/y") with { Session = 5 }))).Error?.Error);
-        Assert.Equal(
-            KevaError.BadRequest, (await store.TransactAsync(Transaction.Of(TransactionStep.DeletePrefix(Bytes("c"))))).Error?.Error);
+        var leased = await store.TransactAsync(Transaction.Of(Set("cache/y") with { Session = Leases.SessionOf(5) }));
+
+        Assert.Equal(KevaError.BadRequest, leased.Error?.Error);
         Assert.Equal(["cache/x"], cache.Keys);
         Assert.Null((await store.TransactAsync(Transaction.Of(TransactionStep.DeletePrefix(Bytes("cache/"))))).Error);
         Assert.Empty(cache.Keys);
@@ -273,7 +273,7 @@ public sealed class KeyRouterTests
         var revision = (await store.SetAsync(Bytes(prefix + "a"), default)).Revision;
 
         using var present = await store.WatchAsync(Bytes(prefix), revision);
-        using var future = await store.WatchAsync(Bytes(prefix), revision + 1);
+        using var future = await store.WatchAsync(Bytes(prefix), revision + 1_000_000);
 
         Assert.Equal((null, KevaError.Compacted, revision), (present.Error, future.Error?.Error, future.Error?.Revision));
     }

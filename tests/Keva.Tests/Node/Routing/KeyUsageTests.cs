@@ -34,13 +34,13 @@ public sealed class KeyUsageTests
     [InlineData("😀")]
     public void Many_recorded_prefixes_merge_into_a_few_that_cover_no_unrelated_key(string beginning)
     {
-        var watched = Enumerable.Range(0, 2000).Select(number => $"{beginning}{number}😀").ToList();
+        var deleted = Enumerable.Range(0, 2000).Select(number => $"{beginning}{number}😀").ToList();
 
-        watched.ForEach(prefix => use.Record(Bytes(prefix), KeepReason.Watches));
+        deleted.ForEach(prefix => use.Record(Bytes(prefix), KeepReason.PrefixDeletes));
 
         var kept = use.All;
         Assert.InRange(kept.Count, 1, KeyUsage.MaxCount);
-        Assert.All(watched, prefix => Assert.Contains(kept, one => prefix.StartsWith(one.Prefix, StringComparison.Ordinal)));
+        Assert.All(deleted, prefix => Assert.Contains(kept, one => prefix.StartsWith(one.Prefix, StringComparison.Ordinal)));
         Assert.All(kept, one => Assert.StartsWith(beginning, one.Prefix, StringComparison.Ordinal));
     }
 }

@@ -1,10 +1,7 @@
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Remoting;
 using Keva.Node.Routing;
 using Keva.Store;
-using Keva.Store.Commands;
-using Keva.Tests.Node.Fronts.Http;
 
 namespace Keva.Tests.Node.Routing;
 
@@ -17,7 +14,7 @@ public sealed class WriteOrderTests : IGroupRevisions
     private readonly RevisionClock counter;
     private int reads;
 
-    public WriteOrderTests() => counter = new RevisionClock(time) { Features = new(CommandVersions.OneOrder, HasGroups: true) };
+    public WriteOrderTests() => counter = new RevisionClock(time) { Features = new(HasGroups: true) };
 
     [Fact]
     public async Task A_counter_that_lags_by_the_delay_of_a_message_catches_up_without_a_request()
@@ -75,10 +72,5 @@ public sealed class WriteOrderTests : IGroupRevisions
 
     Task<KevaFailure?> IGroupRevisions.AdvanceAsync(RaftGroup group, long revision) => throw new NotSupportedException();
 
-    private WriteOrder CreateOrder(NodeAbilities? announced = null)
-    {
-        var view = Views.Leading("host1");
-        view = view with { Members = [.. view.Members.Select(member => member with { Capabilities = announced })] };
-        return new WriteOrder(this, new SpaceDirectory { Revisions = counter }, new ClusterViewHolder(view), time);
-    }
+    private WriteOrder CreateOrder() => new(this, new SpaceDirectory { Revisions = counter }, time);
 }

@@ -54,13 +54,12 @@ public static class KevaHeaders
     /// If a request for a lock sets this header to <see cref="Keep"/>, the session keeps its place in the lock's queue even when the
     /// request times out waiting.
     /// </summary>
-    /// <remarks>This is a header and not a property of the body, because nodes of earlier releases refuse unknown properties.</remarks>
     public const string LockPlace = "Keva-Lock-Place";
 
     /// <summary>In a request for a lock: the name under which lists show the session, percent-encoded.</summary>
     internal const string LockHolder = "Keva-Lock-Holder";
 
-    /// <summary>In a request for a watch: the same as the parameter <c>groups</c>, which earlier releases would refuse.</summary>
+    /// <summary>In a request for a watch: asks for <see cref="Cursor"/>, like the parameter <c>groups</c>.</summary>
     internal const string Groups = "Keva-Groups";
 
     /// <summary>In a request for a transaction: the keys may be in several stems, provided that one Raft group has them all.</summary>
@@ -68,7 +67,7 @@ public static class KevaHeaders
 
     /// <summary>
     /// In the answer to a batch, to a write with an idempotency key, and to a transaction that only reads. It tells a client which requests
-    /// it may send without raising that version.
+    /// it may send.
     /// </summary>
     internal const string CommandVersion = "Keva-Command-Version";
 
@@ -81,7 +80,7 @@ public static class KevaHeaders
     /// <summary>In an answer: the key is in a space or a part, so the client can gain from <c>GET /v1/spread</c>.</summary>
     internal const string Routed = "Keva-Routed";
 
-    /// <summary>In the answer to a watch of all groups: the cursor at which the watch begins.</summary>
+    /// <summary>In the answer to a watch: the revision at which the watch begins. The packages of 1.3 need it.</summary>
     internal const string Cursor = "Keva-Cursor";
 
     /// <summary>The value of <see cref="LockPlace"/>.</summary>

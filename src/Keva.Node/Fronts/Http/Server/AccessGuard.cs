@@ -240,7 +240,7 @@ internal sealed class AccessGuard(
         return refusal;
     }
 
-    private KevaFailure? CheckRights(AccessToken token, RouteAccess access)
+    private static KevaFailure? CheckRights(AccessToken token, RouteAccess access)
     {
         var rights = token.Rights;
         return access switch
@@ -249,7 +249,7 @@ internal sealed class AccessGuard(
             RouteAccess.Metrics => rights.MayReadMetrics ? null : MissingRight.Named(token, "metrics"),
             RouteAccess.Backups => rights.MayBackUp ? null : MissingRight.Named(token, "backup"),
             RouteAccess.Tokens => null,
-            RouteAccess.Observers => rights.MayObserve ? null : MissingRight.ToObserve(token, services.View),
+            RouteAccess.Observers => rights.MayObserve ? null : MissingRight.Named(token, AccessRights.Observe),
             RouteAccess.Operators or RouteAccess.Supervisors => rights.MayOperate ? null : MissingRight.Named(token, "operate"),
             _ => rights.IsAdmin ? null : MissingRight.Named(token, "admin"),
         };

@@ -176,9 +176,6 @@ internal sealed class ScriptedKeyValueService : IKeyStore
     public Task<KeyWatch> WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) =>
         WatchAsync(key, since, cancellation);
 
-    public async Task<MergedWatch> WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
-        MergedWatch.FromWatch(await WatchAsync(prefix, since?.Revision, cancellation), since?.Revision);
-
     private ApplyResult Apply(ICommand command)
     {
         var changes = new List<KeyChange>();

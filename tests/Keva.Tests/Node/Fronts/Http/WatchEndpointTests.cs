@@ -58,6 +58,42 @@ public sealed class WatchEndpointTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("12,3:40")]
+    [InlineData("12.1,0:12,3:40.2")]
+    public async Task A_stored_id_with_a_revision_for_each_group_gets_410_unless_a_later_id_overrides_it(string id)
+    {
+        await gateway.SendAsync("PUT", "/v1/storage/key/a", body: "1");
+
+        var response = await gateway.SendAsync("GET", $"/v1/storage/watch?groups=all&since={Uri.EscapeDataString(id)}");
+        using var inHeader = await OpenAsync("?since=0", ("Last-Event-ID", id));
+        using var overridden = await OpenAsync($"?since={id}", ("Last-Event-ID", "1"));
+
+        Assert.Equal((410, "compacted"), (response.Status, response.Error.Code));
+        Assert.Contains("\"compacted\"", await inHeader.ReadToEndAsync(), StringComparison.Ordinal);
+        Assert.Equal("id: 1", await overridden.ReadLineAsync());
+    }
+
+    [Theory]
+    [InlineData("", "all", "2")]
+    [InlineData("?groups=all&since=1", null, "1")]
+    [InlineData("", null, null)]
+    public async Task A_watch_of_all_groups_names_the_revision_at_which_it_begins(string query, string? groups, string? expected)
+    {
+        await gateway.SendAsync("PUT", "/v1/storage/key/a", body: "1");
+        await gateway.SendAsync("PUT", "/v1/storage/key/a", body: "2");
+        using var request = new HttpRequestMessage(HttpMethod.Get, "/v1/storage/watch" + query);
+        if (groups is not null)
+        {
+            request.Headers.Add("Keva-Groups", groups);
+        }
+
+        using var response = await gateway.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+
+        Assert.Equal(expected, response.Headers.TryGetValues("Keva-Cursor", out var values) ? values.Single() : null);
+    }
+
+    [Theory]
+    [InlineData("?since=1,2", "'since'")]
     [InlineData("?since=x", "'since'")]
     [InlineData("?since=-1", "'since'")]
     [InlineData("?prefix=a&prefix=b", "given twice")]

@@ -26,7 +26,7 @@ public sealed class ForwarderTests
     private readonly List<(ulong To, long Number, object Request)> sent = [];
     private readonly List<object> answers = [];
     private IActorRef forwarder;
-    private (ulong Leader, long? Term) leadership = (3, 7);
+    private (ulong Leader, long Term) leadership = (3, 7);
 
     public ForwarderTests() => forwarder = Start(session: 0x1234_5678_9ABC_DEF0);
 
@@ -209,10 +209,7 @@ public sealed class ForwarderTests
             _ => new ReadOutcome(null, false, default, 0, (long)member, ReadConsistency.Linearizable, null),
         };
         var wire = SpaceRequests.ToWire(answer, default);
-        if (leadership.Term is { } term)
-        {
-            (wire.Leader, wire.Term) = (leadership.Leader, term);
-        }
+        (wire.Leader, wire.Term) = leadership;
 
         forwarder.Tell(new AnswerReceived(new NodeId(member), RemoteSpace.Group, new ClientAnswer(number, wire.ToByteArray())));
     }

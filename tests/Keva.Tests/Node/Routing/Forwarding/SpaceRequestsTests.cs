@@ -6,7 +6,6 @@ using Keva.Node.Group.Feeds;
 using Keva.Node.Group.State;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
-using Keva.Node.Routing.Legacy;
 using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Checkpoints;
@@ -38,7 +37,6 @@ public sealed class SpaceRequestsTests
         new ReadWatch(5, default, new WatchPosition(Since: 0, Known: 3), TimeSpan.FromSeconds(5)),
         new EndWatch(5),
         DescribeReplica.Instance,
-        new CountWatches(Bytes("a/")),
         new ReadFeed(3, After: null),
         new ReadFeed(0, new FeedPosition(9, 2)),
         AskUsage.Instance,

@@ -1,12 +1,8 @@
 using System.Net;
 using System.Text.Json;
-using Keva.Node.Gateway;
 using Keva.Node.Platform.Security;
-using Keva.Node.Remoting;
 using Keva.Node.Service.Access;
-using Keva.Tests.Node.Fronts.Http;
 using Keva.Tests.Node.Fronts.Http.OpenApi;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Keva.Tests.Node.Service.Access;
 
@@ -175,11 +171,10 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     }
 
     [Fact]
-    public void The_record_of_anonymous_rights_has_no_hash_so_older_releases_do_not_read_it_as_a_token()
+    public void The_record_of_anonymous_rights_has_no_hash_so_that_it_is_no_token()
     {
         using var record = JsonDocument.Parse(AccessToken.Anonymous(new AccessRights(["write:*"]), DateTimeOffset.UtcNow, "admin").Write());
 
-        // An older release treats a record as a token if "hash" is a string.
         Assert.Equal(JsonValueKind.Null, record.RootElement.GetProperty("hash").ValueKind);
     }
 

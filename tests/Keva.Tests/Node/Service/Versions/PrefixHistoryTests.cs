@@ -76,7 +76,7 @@ public sealed class PrefixHistoryTests
 
     private static async Task<List<KeyVersion>> ListAsync(LocalStore store, string prefix, bool onlyDeleted, int limit)
     {
-        var history = new VersionHistory(store, store, token: null, () => store.State.Spaces.VersionRules, TimeProvider.System);
+        var history = new VersionHistory(store, store, token: null, () => store.State.Spaces.VersionRules);
         var query = new HistoryQuery(Encoding.UTF8.GetBytes(prefix), IsPrefix: true) { OnlyDeleted = onlyDeleted, Limit = limit };
         var versions = new List<KeyVersion>();
         HistoryPage page;
@@ -137,9 +137,6 @@ public sealed class PrefixHistoryTests
             throw new NotSupportedException();
 
         public Task<KeyWatch> WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) =>
-            throw new NotSupportedException();
-
-        public Task<MergedWatch> WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
             throw new NotSupportedException();
     }
 }

@@ -1,47 +1,23 @@
 using System.Globalization;
-using Keva.Node.Contracts;
 
 namespace Keva.Node.Fronts.Http.Routes.Keys;
 
 /// <summary>
-/// Where a client resumes a watch: a <see cref="WatchCursor"/>, in which a dot and a count may follow each revision. With <c>12.3</c>, the
-/// client has all changes up to revision 12, and the first three changes of revision 13.
+/// Where a client resumes a watch. With <c>12</c>, the client has all changes up to revision 12. With <c>12.3</c>, it also has the first
+/// three changes of revision 13.
 /// </summary>
-/// <param name="Counts">The count of each Raft group that has one.</param>
-internal sealed record ResumePoint(WatchCursor Cursor, IReadOnlyDictionary<uint, int> Counts)
+internal readonly record struct ResumePoint(long Revision, int Count)
 {
-    public static ResumePoint? Parse(string text)
+    public static ResumePoint? Parse(ReadOnlySpan<char> text)
     {
-        var parts = text.Split(',');
-        var counts = new Dictionary<uint, int>();
-        for (var i = 0; i < parts.Length; i++)
-        {
-            if (parts[i].Split('.') is not [var revision, var countText])
-            {
-                continue;
-            }
-
-            var groupText = i == 0 ? "0" : revision.Split(':')[0];
-            if (!uint.TryParse(groupText, NumberStyles.None, CultureInfo.InvariantCulture, out var group)
-                || !int.TryParse(countText, NumberStyles.None, CultureInfo.InvariantCulture, out var count))
-            {
-                return null;
-            }
-
-            counts[group] = count;
-            parts[i] = revision;
-        }
-
-        return WatchCursor.Parse(string.Join(',', parts)) is { } cursor ? new ResumePoint(cursor, counts) : null;
+        var dot = text.IndexOf('.');
+        var count = 0;
+        var isValid = long.TryParse(dot < 0 ? text : text[..dot], NumberStyles.None, CultureInfo.InvariantCulture, out var revision)
+            && (dot < 0 || int.TryParse(text[(dot + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out count));
+        return isValid ? new ResumePoint(revision, count) : null;
     }
 
-    /// <summary>
-    /// Whether the counts have a meaning in this watch. A count of one group's changes has none after an upgrade has given all groups one
-    /// order of revisions.
-    /// </summary>
-    public bool Fits(MergedWatch watch)
-    {
-        var hasOrderChanged = watch.Ahead is not null && !Cursor.Spaces.ContainsKey(0);
-        return Counts.Count == 0 || !hasOrderChanged;
-    }
+    /// <summary>Whether the text looks like <c>12,3:40</c>. Clients may have stored such an id before their cluster was upgraded.</summary>
+    public static bool HasRevisionPerGroup(ReadOnlySpan<char> text) =>
+        text.IndexOf(',') is >= 0 and var comma && Parse(text[..comma]) is not null && text[comma..].Contains(':');
 }

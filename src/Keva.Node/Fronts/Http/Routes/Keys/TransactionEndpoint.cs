@@ -63,7 +63,7 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
 
         if (transaction.OnlyReads)
         {
-            // Releases before 1.3 send neither this header nor lifetimes. So the header shows that a key without a lifetime has none.
+            // The packages of 1.3 trust the lifetimes in the answer only if it has this header.
             exchange.SetCommandVersion();
         }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Keva.Node.Access;
 using Keva.Node.Contracts;
@@ -33,10 +34,9 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
         "This node does not know the previous values of some of these changes; "
         + "list the keys again, and watch from the revision of that list.");
 
-    private static readonly KevaFailure OrderHasChanged = new(
+    private static readonly KevaFailure OutdatedId = new(
         KevaError.Compacted,
-        "The cluster was upgraded, so the watch cannot continue within this revision; "
-        + "list the keys again, and watch from the revision of that list.");
+        "This id is from before the cluster's upgrade; list the keys again, and watch from the revision of that list.");
 
     public HttpRoute Route => new(Path, RouteAccess.Keys, ("GET", HandleAsync));
 
@@ -50,7 +50,7 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
 
     private async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
-        if (Read(exchange, out var prefix, out var since, out var followsAllGroups, out var withPrevious) is { } failure)
+        if (Read(exchange, out var prefix, out var since, out var wantsCursor, out var withPrevious) is { } failure)
         {
             return failure;
         }
@@ -61,28 +61,21 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
             return null;
         }
 
-        var cursor = since?.Cursor;
-        using var watch = followsAllGroups
-            ? await exchange.Store.WatchGroupsAsync(prefix, cursor, exchange.Aborted)
-            : MergedWatch.FromWatch(await exchange.Store.WatchAsync(prefix, cursor?.Revision, exchange.Aborted), cursor?.Revision);
+        using var watch = await exchange.Store.WatchAsync(prefix, since?.Revision, exchange.Aborted);
         if (watch.Error is { } error)
         {
             return error;
         }
 
-        if (since?.Fits(watch) == false)
-        {
-            return OrderHasChanged;
-        }
-
-        if (withPrevious && watch.Watches.Any(one => one.Watch.Missed.Changes.Any(change => !change.KnowsPrevious)))
+        if (withPrevious && watch.Missed.Changes.Any(change => !change.KnowsPrevious))
         {
             return LacksPrevious;
         }
 
-        if (followsAllGroups)
+        var ids = new WatchEventIds(since ?? new ResumePoint(watch.Missed.Revision, Count: 0), exchange.IsEventSource);
+        if (wantsCursor)
         {
-            exchange.ResponseHeaders[KevaHeaders.Cursor] = watch.Cursor;
+            exchange.ResponseHeaders[KevaHeaders.Cursor] = ids.Sent.ToString(CultureInfo.InvariantCulture);
         }
 
         var beats = exchange.RequestHeaders[KevaHeaders.Heartbeat] == "true";
@@ -92,29 +85,21 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
         }
 
         // A client that does not read would keep the changes in memory that the node is trying to send.
-        using var tooSlow = CancellationTokenSource.CreateLinkedTokenSource([.. watch.Watches.Select(one => one.Watch.TooSlow)]);
-        await using var closing = tooSlow.Token.UnsafeRegister(static slow => ((HttpExchange)slow!).Abort(), exchange);
-        var stream = new ServerSentEvents(exchange);
-        var ids = new WatchEventIds(watch, since, exchange.IsEventSource);
-        if (watch.Ahead is not null)
-        {
-            // A client finds the last event of a revision by its cursor, so the cursor must have its new form before the first event.
-            await stream.SendIdAsync(ids.Current);
-        }
-
-        await FollowAsync(stream, watch, ids, withPrevious, beats, exchange.Aborted);
+        await using var closing = watch.TooSlow.UnsafeRegister(static slow => ((HttpExchange)slow!).Abort(), exchange);
+        await FollowAsync(new ServerSentEvents(exchange), watch, ids, withPrevious, beats, exchange.Aborted);
         return null;
     }
 
     private async Task FollowAsync(
-        ServerSentEvents stream, MergedWatch watch, WatchEventIds ids, bool withPrevious, bool beats, CancellationToken aborted)
+        ServerSentEvents stream, KeyWatch watch, WatchEventIds ids, bool withPrevious, bool beats, CancellationToken aborted)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(aborted);
         cutOff.Add(end);
         try
         {
+            await SendMissedAsync(stream, watch, ids, withPrevious);
             while (await TrySendAsync(stream, watch, ids, withPrevious) is { } hasSent
-                && (hasSent || await (beats ? WaitWithHeartbeatsAsync(stream, watch, end.Token) : watch.WaitToReadAsync(end.Token))))
+                && (hasSent || await WaitAsync(stream, watch, beats, end.Token)))
             {
                 // Sending is a method of its own, so that no changes stay in memory during the wait.
             }
@@ -129,9 +114,12 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
         }
     }
 
-    private async ValueTask<bool> WaitWithHeartbeatsAsync(ServerSentEvents stream, MergedWatch watch, CancellationToken end)
+    private ValueTask<bool> WaitAsync(ServerSentEvents stream, KeyWatch watch, bool beats, CancellationToken end) =>
+        beats ? WaitWithHeartbeatsAsync(stream, watch, end) : watch.Changes.WaitToReadAsync(end);
+
+    private async ValueTask<bool> WaitWithHeartbeatsAsync(ServerSentEvents stream, KeyWatch watch, CancellationToken end)
     {
-        var waiting = watch.WaitToReadAsync(end).AsTask();
+        var waiting = watch.Changes.WaitToReadAsync(end).AsTask();
         while (!waiting.IsCompleted)
         {
             await ((Task)waiting.WaitAsync(HeartbeatInterval, clock, CancellationToken.None))
@@ -142,32 +130,45 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
         return await waiting;
     }
 
-    /// <summary>Returns whether there was something to send; null if the watch must end, because a previous value is unknown.</summary>
-    private static async ValueTask<bool?> TrySendAsync(ServerSentEvents stream, MergedWatch watch, WatchEventIds ids, bool withPrevious)
+    private static ValueTask SendMissedAsync(ServerSentEvents stream, KeyWatch watch, WatchEventIds ids, bool withPrevious)
     {
-        if (watch.TryRead() is not var (origin, batch, wereMissed))
+        var missed = watch.Missed;
+        watch.ClearMissed();
+        return SendAsync(stream, ids, missed, withPrevious, wereMissed: true);
+    }
+
+    /// <summary>Returns whether there was something to send; null if the watch must end, because a previous value is unknown.</summary>
+    private static async ValueTask<bool?> TrySendAsync(ServerSentEvents stream, KeyWatch watch, WatchEventIds ids, bool withPrevious)
+    {
+        if (!watch.Changes.TryRead(out var batch))
         {
             return false;
         }
 
-        var (changes, revision) = batch;
-        if (withPrevious && changes.Any(change => change.Revision > origin.Sent && !change.KnowsPrevious))
+        if (withPrevious && batch.Changes.Any(change => change.Revision > ids.Sent && !change.KnowsPrevious))
         {
             return null;
         }
 
         var format = withPrevious ? EventFormat.ServerSentWithPrevious : EventFormat.ServerSent;
-        if (!wereMissed && CanShare(watch, changes) && ids.AreUsual(batch)
-            && origin.Watch.Queue?.EncodeOnce(batch, format, (stream, ids, origin, withPrevious), Encode) is { } shared)
+        if (CanShare(batch.Changes, ids.Sent) && ids.AreUsual(batch)
+            && watch.Queue?.EncodeOnce(batch, format, (stream, ids, withPrevious), Encode) is { } shared)
         {
-            origin.Sent = Math.Max(origin.Sent, revision);
+            ids.AdvanceTo(batch.Revision);
             await stream.SendEncodedAsync(shared);
             return true;
         }
 
-        for (var i = 0; i < changes.Count; i++)
+        await SendAsync(stream, ids, batch, withPrevious, wereMissed: false);
+        return true;
+    }
+
+    private static async ValueTask SendAsync(
+        ServerSentEvents stream, WatchEventIds ids, KeyChanges batch, bool withPrevious, bool wereMissed)
+    {
+        for (var i = 0; i < batch.Changes.Count; i++)
         {
-            Add(stream, ids, origin, batch, i, withPrevious);
+            Add(stream, ids, batch, i, withPrevious);
             if (stream.IsFull)
             {
                 await stream.FlushAsync();
@@ -175,16 +176,15 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
         }
 
         // The last missed change may be so old that the nodes will soon drop it from their history. So give the client a newer id.
-        var needsId = changes.Count == 0 || (wereMissed && origin.Sent < revision);
-        origin.Sent = Math.Max(origin.Sent, revision);
+        var needsId = batch.Changes.Count == 0 || (wereMissed && ids.Sent < batch.Revision);
+        ids.AdvanceTo(batch.Revision);
         await (needsId ? stream.SendIdAsync(ids.Current) : stream.FlushAsync());
-        return true;
     }
 
     /// <summary>Whether the changes are short, and give this client the same events and ids as any other.</summary>
-    private static bool CanShare(MergedWatch watch, IReadOnlyList<KeyChange> changes)
+    private static bool CanShare(IReadOnlyList<KeyChange> changes, long sent)
     {
-        if (watch is not { Watches: [var only], Ahead: null } || changes.Count == 0 || changes[0].Revision <= only.Sent)
+        if (changes.Count == 0 || changes[0].Revision <= sent)
         {
             return false;
         }
@@ -205,36 +205,30 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
         static bool IsLong(KeyValueRecord record) => !record.IsNone && record.ContentSize > JsonBody.MaxEncodedStreamBytes;
     }
 
-    private static byte[] Encode(
-        KeyChanges batch, (ServerSentEvents Stream, WatchEventIds Ids, GroupWatch Origin, bool WithPrevious) client)
+    private static byte[] Encode(KeyChanges batch, (ServerSentEvents Stream, WatchEventIds Ids, bool WithPrevious) client)
     {
         for (var i = 0; i < batch.Changes.Count; i++)
         {
-            Add(client.Stream, client.Ids, client.Origin, batch, i, client.WithPrevious);
+            Add(client.Stream, client.Ids, batch, i, client.WithPrevious);
         }
 
         return client.Stream.TakeEncoded();
     }
 
-    private static void Add(ServerSentEvents stream, WatchEventIds ids, GroupWatch origin, KeyChanges batch, int index, bool withPrevious)
+    private static void Add(ServerSentEvents stream, WatchEventIds ids, KeyChanges batch, int index, bool withPrevious)
     {
-        var isNew = ids.TryPass(origin, batch, index, out var id);
+        var isNew = ids.TryPass(batch, index, out var id);
         if (isNew)
         {
             var change = withPrevious ? batch.Changes[index] : batch.Changes[index] with { Previous = default };
-            stream.Add(id, NameOf(change.Kind), json => Write(json, stream.Unsent, change, origin.Group));
+            stream.Add(id, NameOf(change.Kind), json => Write(json, stream.Unsent, change));
         }
     }
 
-    private static void Write(Utf8JsonWriter json, JsonBody body, KeyChange change, uint group)
+    private static void Write(Utf8JsonWriter json, JsonBody body, KeyChange change)
     {
         body.WriteKey("key"u8, change.Record.Key);
         json.WriteNumber("revision"u8, change.Revision);
-        if (group != 0)
-        {
-            json.WriteNumber("group"u8, group);
-        }
-
         if (change.Kind == KeyChangeKind.Set)
         {
             body.WriteStoredValue(change.Record.Value);
@@ -251,10 +245,10 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
 
     // When a browser reconnects, it sends the last revision that it knows in a header. The header takes precedence over the URL, because
     // the browser repeats the URL of its first request.
-    private KevaFailure? Read(
-        HttpExchange exchange, out byte[] prefix, out ResumePoint? since, out bool followsAllGroups, out bool withPrevious)
+    private KevaFailure? Read(HttpExchange exchange, out byte[] prefix, out ResumePoint? since, out bool wantsCursor, out bool withPrevious)
     {
         since = null;
+        string? position = null;
         string? groups = null;
         byte[]? begin = null;
         bool? previous = null;
@@ -265,7 +259,7 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
             switch (name)
             {
                 case "prefix" when begin is not null:
-                case "since" when since is not null:
+                case "since" when position is not null:
                 case "groups" when groups is not null:
                     failure = ReadParameters.GivenTwice(name);
                     break;
@@ -273,7 +267,7 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
                     _ = KeyDecoder.TryDecodePart(value, "prefix", options.MaxKeyBytes, out begin, out failure);
                     break;
                 case "since":
-                    failure = ReadPosition(Uri.UnescapeDataString(value), out since);
+                    position = Uri.UnescapeDataString(value);
                     break;
                 case "groups":
                     groups = value.ToString();
@@ -293,14 +287,23 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
         prefix = begin ?? [];
         withPrevious = previous ?? false;
         failure ??= withPrevious && !options.KeepsPreviousValues ? KeepsNoPrevious : null;
-        var last = exchange.RequestHeaders["Last-Event-ID"];
-        failure ??= last.Count > 0 ? ReadPosition(last.ToString(), out since) : null;
+        position = (string?)exchange.RequestHeaders["Last-Event-ID"] ?? position;
+        failure ??= position is null ? null : ReadPosition(position, out since);
         groups ??= exchange.RequestHeaders[KevaHeaders.Groups];
-        followsAllGroups = groups is not null || since is { Cursor.Spaces.Count: > 0 };
+        wantsCursor = groups is not null;
         return failure ?? (groups is null or "all" ? null : new KevaFailure(KevaError.BadRequest, "'groups' can only be 'all'."));
     }
 
-    private static KevaFailure? ReadPosition(string text, out ResumePoint? position) => (position = ResumePoint.Parse(text)) is null
-        ? new KevaFailure(KevaError.BadRequest, "'since' must be a revision or a cursor; the watch reports all later changes.")
-        : null;
+    private static KevaFailure? ReadPosition(string text, out ResumePoint? position)
+    {
+        position = ResumePoint.Parse(text);
+        if (position is not null)
+        {
+            return null;
+        }
+
+        return ResumePoint.HasRevisionPerGroup(text)
+            ? OutdatedId
+            : new KevaFailure(KevaError.BadRequest, "'since' must be a revision, or an event's id; the watch reports all later changes.");
+    }
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Keva.Node.Contracts;
 using Keva.Node.Watching;
 
 namespace Keva.Node.Fronts.Http.Routes.Keys;
@@ -9,49 +8,29 @@ namespace Keva.Node.Fronts.Http.Routes.Keys;
 /// clients hold the earlier events back until then. An <c>EventSource</c> cannot do that, so it gets a <see cref="ResumePoint"/> with
 /// every event.
 /// </summary>
-internal sealed class WatchEventIds
+internal sealed class WatchEventIds(ResumePoint start, bool isEventSource)
 {
-    private readonly MergedWatch watch;
-    private readonly bool hasIdInEveryEvent;
+    private readonly bool hasIdInEveryEvent = isEventSource || start.Count > 0;
 
-    // By Raft group: the revision of which the client has only the first changes.
-    private readonly Dictionary<uint, OpenRevision> open = [];
+    // Of the revision after Sent: how many changes the client has, and how many this watch has sent or skipped.
+    private int known = start.Count;
+    private int passed;
 
-    public WatchEventIds(MergedWatch watch, ResumePoint? since, bool isEventSource)
-    {
-        this.watch = watch;
-        foreach (var one in watch.Watches)
-        {
-            if (since?.Counts.GetValueOrDefault(one.Group) is > 0 and var count)
-            {
-                open[one.Group] = new OpenRevision(one.Sent + 1) { Known = count };
-            }
-        }
-
-        hasIdInEveryEvent = isEventSource || open.Count > 0;
-    }
+    /// <summary>The client has all changes up to this revision.</summary>
+    public long Sent { get; private set; } = start.Revision;
 
     /// <summary>The id with which the client would resume now.</summary>
-    public string Current
+    public string Current =>
+        known == 0 ? Sent.ToString(CultureInfo.InvariantCulture) : string.Create(CultureInfo.InvariantCulture, $"{Sent}.{known}");
+
+    /// <summary>Notes that the client has all changes up to this revision.</summary>
+    public void AdvanceTo(long revision)
     {
-        get
+        if (revision > Sent)
         {
-            if (open.Count == 0)
-            {
-                return watch.Cursor;
-            }
-
-            // The cursor begins with one part for each watch.
-            var parts = watch.Cursor.Split(',');
-            for (var i = 0; i < watch.Watches.Count; i++)
-            {
-                if (OpenRevisionOf(watch.Watches[i]) is { } revision)
-                {
-                    parts[i] += string.Create(CultureInfo.InvariantCulture, $".{revision.Known}");
-                }
-            }
-
-            return string.Join(',', parts);
+            Sent = revision;
+            known = 0;
+            passed = 0;
         }
     }
 
@@ -71,26 +50,25 @@ internal sealed class WatchEventIds
             }
         }
 
-        return watch.Watches.All(one => OpenRevisionOf(one) is null);
+        return known == 0;
     }
 
     /// <summary>Passes the change at this index. Returns false if the client has the change already.</summary>
     /// <param name="id">The id of the change's event; null for none.</param>
-    public bool TryPass(GroupWatch origin, KeyChanges batch, int index, out string? id)
+    public bool TryPass(KeyChanges batch, int index, out string? id)
     {
         id = null;
         var revision = batch.Changes[index].Revision;
 
         // This node may lag behind the node that served the client's previous watch.
-        if (revision <= origin.Sent)
+        if (revision <= Sent)
         {
             return false;
         }
 
         if (IsLastOfRevision(batch, index))
         {
-            origin.Sent = revision;
-            open.Remove(origin.Group);
+            AdvanceTo(revision);
             id = Current;
             return true;
         }
@@ -100,16 +78,14 @@ internal sealed class WatchEventIds
             return true;
         }
 
-        origin.Sent = revision - 1;
-        var progress = OpenRevisionOf(origin) ?? new OpenRevision(revision);
-        open[origin.Group] = progress;
-        progress.Passed++;
-        if (progress.Passed <= progress.Known)
+        AdvanceTo(revision - 1);
+        passed++;
+        if (passed <= known)
         {
             return false;
         }
 
-        progress.Known = progress.Passed;
+        known = passed;
         id = Current;
         return true;
     }
@@ -119,19 +95,5 @@ internal sealed class WatchEventIds
         var (changes, completeRevision) = batch;
         var revision = changes[index].Revision;
         return revision <= completeRevision && (index + 1 == changes.Count || changes[index + 1].Revision > revision);
-    }
-
-    private OpenRevision? OpenRevisionOf(GroupWatch one) =>
-        open.TryGetValue(one.Group, out var found) && found.Revision == one.Sent + 1 ? found : null;
-
-    private sealed class OpenRevision(long revision)
-    {
-        public long Revision => revision;
-
-        /// <summary>How many of the revision's changes the client has.</summary>
-        public int Known { get; set; }
-
-        /// <summary>How many of the revision's changes this watch has sent or skipped.</summary>
-        public int Passed { get; set; }
     }
 }

@@ -87,7 +87,7 @@ public sealed class ClusterRecovery
             ?? throw new ClusterRecoveryException(
                 $"'{identity.Name}' has never been a member of the cluster whose log it holds, so it has nothing to recover. "
                 + "Take another node");
-        var alone = ClusterConfiguration.OfVoters([self], configurations[^1].CommandVersion);
+        var alone = ClusterConfiguration.OfVoters([self], Math.Max(configurations[^1].CommandVersion, CommandVersions.Floor));
         var last = server.Log.LastEntry;
         var term = (server.HardState.Term > last.Term ? server.HardState.Term : last.Term).Next();
         return new ClusterRecovery(survivor, alone, new EntryId(last.Index.Next(), term), group.State);
@@ -107,20 +107,12 @@ public sealed class ClusterRecovery
         steps.AddRange(State.Spaces.All.Select(space =>
             TransactionStep.Set(SystemKeys.Space(space.Prefix.Span), (space with { EarlierTargets = null }).Encode())));
         steps.AddRange(State.Spaces.Leaving.Select(member => TransactionStep.Delete(SystemKeys.LeavingMember(member))));
-
-        // The counter's record would raise the command version of a cluster that does not know spaces.
-        if (Configuration.CommandVersion >= CommandVersions.Of(CommandKind.SpaceTransaction))
-        {
-            var last = State.TryGet(SystemKeys.Spaces.Span, out var counter) ? GroupCounter.Decode(counter.Value.Span) : 0;
-            steps.Add(TransactionStep.Set(SystemKeys.Spaces, GroupCounter.Encode(GroupCounter.AfterLoss(last, now))));
-        }
+        var last = State.TryGet(SystemKeys.Spaces.Span, out var counter) ? GroupCounter.Decode(counter.Value.Span) : 0;
+        steps.Add(TransactionStep.Set(SystemKeys.Spaces, GroupCounter.Encode(GroupCounter.AfterLoss(last, now))));
 
         // The lost nodes may have begun further rounds. After the jump, the spaces and parts resolve the holds of all of them.
-        if (Configuration.CommandVersion >= CommandVersions.Rounds)
-        {
-            var first = RestoredRevision.After(State.Rounds.Counter.Open, now);
-            steps.Add(TransactionStep.Set(SystemKeys.Rounds, RoundCodec.Encode(new RoundCounter(first, RecoveredAt: first))));
-        }
+        var first = RestoredRevision.After(State.Rounds.Counter.Open, now);
+        steps.Add(TransactionStep.Set(SystemKeys.Rounds, RoundCodec.Encode(new RoundCounter(first, RecoveredAt: first))));
 
         foreach (var step in steps)
         {

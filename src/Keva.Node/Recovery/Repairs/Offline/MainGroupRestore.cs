@@ -33,7 +33,7 @@ internal sealed class MainGroupRestore(BackupReader backup, BackupDescription de
         var seen = (await journal.ReadAsync(GroupId.Zero)).HardState.Term;
         var saved = new EntryId(new LogIndex(description.Main!.Index), new Term(description.Main.Term));
         var start = new EntryId(saved.Index.Next(), (seen > saved.Term ? seen : saved.Term).Next());
-        var configuration = ClusterConfiguration.OfVoters([self], FindCommandVersion());
+        var configuration = ClusterConfiguration.OfVoters([self], Math.Max(table.CommandVersion, CommandVersions.Floor));
         var revision = RestoredRevision.After(Math.Max(table.Revision, description.Revision), now);
 
         using var checkpoints = directory.OpenCheckpoints(GroupId.Zero);
@@ -45,7 +45,7 @@ internal sealed class MainGroupRestore(BackupReader backup, BackupDescription de
             await state.AddAsync(OwnRecordsOf(records, layout));
         }
 
-        var system = SystemRecords(saved, stored, configuration.CommandVersion, revision, now);
+        var system = SystemRecords(saved, stored, revision, now);
         await state.AddAsync([.. system.Select(one => KeyValueRecord.Create(new RecordView(one.Key, one.Value, revision, revision, 1)))]);
         if (!directory.Identity.IsFormed)
         {
@@ -73,17 +73,8 @@ internal sealed class MainGroupRestore(BackupReader backup, BackupDescription de
         return own;
     }
 
-    // The cluster may have been upgraded after the survivor stopped.
-    private int FindCommandVersion()
-    {
-        var forOrder = description.Ordered == true ? CommandVersions.OneOrder : 0;
-        var forVersions = description.Versioned is not null ? CommandVersions.Authors : 0;
-        return Math.Max(table.CommandVersion, Math.Max(forOrder, forVersions));
-    }
-
     /// <summary>The same jumps and doubts as in <see cref="ClusterRecovery.PrepareState"/>.</summary>
-    private IEnumerable<(byte[] Key, byte[] Value)> SystemRecords(
-        EntryId saved, Layout? layout, int commandVersion, long revision, DateTimeOffset now)
+    private IEnumerable<(byte[] Key, byte[] Value)> SystemRecords(EntryId saved, Layout? layout, long revision, DateTimeOffset now)
     {
         var former = table.FormerClusters.Union([description.ClusterId], StringComparer.Ordinal);
         var lastGroup = description.Groups.Max(group => group.Group);
@@ -100,9 +91,6 @@ internal sealed class MainGroupRestore(BackupReader backup, BackupDescription de
             yield return (SystemKeys.Layout.ToArray(), LayoutCodec.Encode(RaftGroup.MainName, layout.InDoubt()));
         }
 
-        if (commandVersion >= CommandVersions.Rounds)
-        {
-            yield return (SystemKeys.Rounds.ToArray(), RoundCodec.Encode(new RoundCounter(revision, RecoveredAt: revision)));
-        }
+        yield return (SystemKeys.Rounds.ToArray(), RoundCodec.Encode(new RoundCounter(revision, RecoveredAt: revision)));
     }
 }

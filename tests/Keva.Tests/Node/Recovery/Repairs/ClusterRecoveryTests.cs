@@ -27,10 +27,20 @@ public sealed class ClusterRecoveryTests
         var recovery = Plan(LogOf(term: 9, Three, Command(1, 4), Command(2, 5)));
 
         Assert.Equal(new EntryId(new LogIndex(3), new Term(10)), recovery.Start);
-        Assert.Equal(ClusterConfiguration.OfVoters([Host1]), recovery.Configuration);
+        Assert.Equal(ClusterConfiguration.OfVoters([Host1], CommandVersions.Floor), recovery.Configuration);
         Assert.Equal(new HardState(new Term(10), NodeId.None), recovery.Write.HardState);
         Assert.Equal(new LogReset(recovery.Start, recovery.Configuration), recovery.Write.Reset);
         Assert.Null(recovery.Write.Entries);
+    }
+
+    [Theory]
+    [InlineData(6, CommandVersions.Floor)]
+    [InlineData(CommandVersions.Floor + 1, CommandVersions.Floor + 1)]
+    public void Recovery_raises_the_command_version_of_old_data_and_keeps_a_later_one(int stored, int expected)
+    {
+        var recovery = Plan(LogOf(term: 9, ClusterConfiguration.OfVoters([Host1, Host2, Host3], stored), Command(1, 4)));
+
+        Assert.Equal(expected, recovery.Configuration.CommandVersion);
     }
 
     [Fact]
@@ -89,7 +99,7 @@ public sealed class ClusterRecoveryTests
         var recovery = Plan(LogOf(term: 4, Three, Command(1, 4), Entry(2, 4, latest)));
 
         Assert.Equal(latest, recovery.Survivor.Configuration);
-        Assert.Equal(ClusterConfiguration.OfVoters([moved]), recovery.Configuration);
+        Assert.Equal(ClusterConfiguration.OfVoters([moved], CommandVersions.Floor), recovery.Configuration);
     }
 
     [Fact]
@@ -100,7 +110,7 @@ public sealed class ClusterRecoveryTests
         var recovery = Plan(LogOf(term: 4, Three, Entry(1, 4, joint)));
 
         Assert.Equal(SurvivorRole.Voter, recovery.Survivor.Role);
-        Assert.Equal(ClusterConfiguration.OfVoters([Host1]), recovery.Configuration);
+        Assert.Equal(ClusterConfiguration.OfVoters([Host1], CommandVersions.Floor), recovery.Configuration);
     }
 
     [Fact]
@@ -111,7 +121,7 @@ public sealed class ClusterRecoveryTests
         var recovery = Plan(LogOf(term: 4, withLearner));
 
         Assert.Equal(SurvivorRole.Learner, recovery.Survivor.Role);
-        Assert.Equal(ClusterConfiguration.OfVoters([Host1]), recovery.Configuration);
+        Assert.Equal(ClusterConfiguration.OfVoters([Host1], CommandVersions.Floor), recovery.Configuration);
     }
 
     [Fact]
@@ -120,7 +130,7 @@ public sealed class ClusterRecoveryTests
         var recovery = Plan(LogOf(term: 4, Three, Entry(1, 4, ClusterConfiguration.OfVoters([Host2, Host3]))));
 
         Assert.Equal(SurvivorRole.None, recovery.Survivor.Role);
-        Assert.Equal(ClusterConfiguration.OfVoters([Host1]), recovery.Configuration);
+        Assert.Equal(ClusterConfiguration.OfVoters([Host1], CommandVersions.Floor), recovery.Configuration);
     }
 
     [Fact]

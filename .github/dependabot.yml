@@ -10,8 +10,6 @@ updates:
     ignore:
       # A node cannot run on Akka.NET 1.6.
       - { dependency-name: "Akka*", update-types: ["version-update:semver-major", "version-update:semver-minor"] }
-      # Serf's agents cannot read what MessagePack 4 writes.
-      - { dependency-name: "MessagePack", update-types: ["version-update:semver-major"] }
   - package-ecosystem: npm
     directory: /scripts/lib/lint
     schedule: { interval: monthly }

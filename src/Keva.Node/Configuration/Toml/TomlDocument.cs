@@ -107,9 +107,7 @@ internal sealed partial class TomlDocument(string file)
             case StringValueSyntax text:
                 return new TomlString(ToText(text), position);
             case IntegerValueSyntax integer:
-                return Overflows(integer)
-                    ? throw new ConfigurationSyntaxException(position, TomlMistakes.TooLarge)
-                    : new TomlInteger(integer.Value, position);
+                return new TomlInteger(integer.Value, position);
             case FloatValueSyntax number:
                 return new TomlFloat(number.Value, position);
             case BooleanValueSyntax truth:
@@ -139,11 +137,6 @@ internal sealed partial class TomlDocument(string file)
 
         return text.Value!;
     }
-
-    /// <summary>Tomlyn lets a hexadecimal, octal or binary number overflow into the sign.</summary>
-    private static bool Overflows(IntegerValueSyntax integer) =>
-        integer.Token!.Text is ['0', var radix and ('x' or 'o' or 'b'), .. var digits]
-        && (integer.Value < 0 || digits.TrimStart('0', '_').Count(char.IsAsciiHexDigit) > radix switch { 'x' => 16, 'o' => 21, _ => 64 });
 
     private static int RequireDepth(int depth, SourcePosition position) =>
         depth <= MaxDepth ? depth : throw new ConfigurationSyntaxException(position, TooDeep);

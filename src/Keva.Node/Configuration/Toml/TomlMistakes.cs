@@ -8,16 +8,15 @@ namespace Keva.Node.Configuration.Toml;
 internal static class TomlMistakes
 {
     public const string Backslash = @"this string contains an unknown escape; write \\ for a backslash, or use single quotes";
-    public const string TooLarge = "this number does not fit into a 64-bit integer";
 
     private const string NotANumber = "this is not a valid number; with a unit, or as text, it must stand in quotes";
 
     /// <summary>
-    /// Errors that Tomlyn also reports for valid TOML: U+FFFD, a time in nanoseconds, many leading zeros, or a space between a backslash
-    /// and the end of its line. Tomlyn's tree is complete despite these errors. Keva checks encodings, dates, sizes and escapes itself.
+    /// Errors that Tomlyn also reports for valid TOML: U+FFFD, a leap second, or a space between a backslash and the end of its line.
+    /// Tomlyn's tree is complete despite these errors, and Keva checks encodings, dates and escapes itself.
     /// </summary>
     private static readonly string[] Ignored =
-        ["Invalid UTF-16", "Invalid format of date", "Unable to parse the date", "Invalid size of", @"Invalid escape `\`"];
+        ["Invalid UTF-16", "Invalid format of date", "Unable to parse the date", @"Invalid escape `\`"];
 
     /// <summary>Returns the first mistake in the file, or null if there is none.</summary>
     public static (TextPosition Start, string Problem)? FindFirst(string text, DocumentSyntax syntax, TomlLexer lexer)
@@ -46,7 +45,8 @@ internal static class TomlMistakes
         _ when Begins(error, "Invalid newline") || Begins(error, "Invalid End-Of-File") => "a string is not closed: a quote is missing",
         _ when Begins(error, "Invalid control") => "a string or a comment contains a control character",
         _ when Begins(error, "Unexpected escape") || Begins(error, "Invalid escape") || Begins(error, "Invalid Unicode") => Backslash,
-        _ when Begins(error, "Unable to parse integer") => TooLarge,
+        _ when Begins(error, "Unable to parse integer") || Ends(error, "64-bit signed integer 9223372036854775807") =>
+            "this number does not fit into a 64-bit integer",
         _ => NotANumber,
     };
 

@@ -79,82 +79,15 @@ public enum NodeAbilities : ulong
     None = 0,
 
     /// <summary>
-    /// Requests without a token can have rights of their own. Once the cluster has any token, a node that lacks this capability refuses all
-    /// requests without a token.
+    /// The 22 flags of release 1.3.0. Every peer has them, but a node of 1.3.0 turns a feature off unless its peers announce the flag.
     /// </summary>
-    AnonymousRights = 1,
-
-    /// <summary>The node has a limit on its data, and can read the refusal of a write that exceeds such a limit.</summary>
-    StoreLimit = 2,
-
-    /// <summary>The node can read a follower's report that the follower's clock is wrong.</summary>
-    ClockReport = 4,
-
-    /// <summary>The node can describe its replica of a space, and start a new Raft group from that replica.</summary>
-    SpaceRebuild = 8,
-
-    /// <summary>The node can read several messages in one bundle.</summary>
-    Bundles = 16,
-
-    /// <summary>The node can count the watches that a new space would end.</summary>
-    WatchCount = 32,
-
-    /// <summary>The node can read what a follower reports about the keys that the follower would evict.</summary>
-    EvictionReport = 64,
-
-    /// <summary>The node recognises the retry of a deletion whose idempotency record lacks the deleted value.</summary>
-    BriefDeletions = 128,
-
-    /// <summary>The node answers a follower's probe of their histories, and can read the notice of a quarantine.</summary>
-    HistoryCheck = 256,
-
-    /// <summary>The node can read how many bytes of a snapshot a follower takes at a time.</summary>
-    SnapshotWindow = 512,
-
-    /// <summary>The node refuses to renew a session that an operator has revoked.</summary>
-    SessionRevocation = 2048,
-
-    /// <summary>The node acknowledges what arrives on a lane, lets lanes move, and understands probes and requests for a relay.</summary>
-    Relay = 4096,
-
-    /// <summary>The node can read a message whose long tail arrives in a frame of its own.</summary>
-    Attachments = 131072,
-
-    /// <summary>The node reports how fit it is to lead, and takes part in the probes of large messages.</summary>
-    Fitness = 8192,
-
-    /// <summary>The node orders a forwarded write after a given revision, and can advance a group for a forwarded list.</summary>
-    OrderedRequests = 1024,
-
-    /// <summary>As a leader, the node reports a commit at once to a follower that asks for it.</summary>
-    AwaitedCommits = 16384,
-
-    /// <summary>The node reads the identity of the term in a leader's messages. As a leader, it names its recent terms.</summary>
-    TermIdentities = 262144,
-
-    /// <summary>The node sends the changes of its replicas to nodes that write them into their backup directories.</summary>
-    ChangeFeeds = 524288,
-
-    /// <summary>The node enforces quotas for prefixes, and can read reports and refusals about them.</summary>
-    Quotas = 1048576,
-
-    /// <summary>The node tells other nodes what its clients use, and how large the folders of its replicas are.</summary>
-    Usage = 2097152,
-
-    /// <summary>The node gives votes to the members that run. As a leader, it can read that a member stops.</summary>
-    VoteHandover = 4194304,
-
-    /// <summary>The node gives its backup files to members that relay them.</summary>
-    BackupFiles = 8388608,
+    Baseline = 0xfe7fff,
 
     /// <summary>The node keeps the moment of a list for its later pages.</summary>
     KeptMoments = 67108864,
 
     /// <summary>The node serves no cluster below <see cref="CommandVersions.Floor"/>, but raises its version.</summary>
     VersionFloor = 134217728,
-
-    /// <summary>The capabilities of the first release that had this enum. Later capabilities are not included.</summary>
-    Latest = AnonymousRights,
 }
 
 /// <summary>The handshake message, which two nodes exchange at the beginning of every connection.</summary>

@@ -80,6 +80,7 @@ public sealed class ReportedOutcomeTests(ITestOutputHelper output)
 
             return answer;
         });
+        proxy.HidesNode = true;
         var spreading = KevaProcess.RunAsync("spread", "--force", "--yes", "--address", proxy.Url);
         await begun.Task.WaitAsync(Eventually.Deadline);
 

@@ -120,14 +120,9 @@ public sealed class KevaOperations
     /// </summary>
     /// <param name="prefix">The key prefix. It ends with a slash.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
-    public Task<KevaSpace> CreateSpaceAsync(string prefix, CancellationToken cancellationToken = default) =>
-        CreateSpaceAsync(prefix, force: false, cancellationToken);
-
-    internal async Task<KevaSpace> CreateSpaceAsync(string prefix, bool force, CancellationToken cancellation)
+    public async Task<KevaSpace> CreateSpaceAsync(string prefix, CancellationToken cancellationToken = default)
     {
-        var request = SpaceRequest("create", HttpMethod.Put, prefix);
-        request = force ? request with { Path = request.Path + "?force=true" } : request;
-        var answer = await requester.AskAsync(request, cancellation).ConfigureAwait(false);
+        var answer = await requester.AskAsync(SpaceRequest("create", HttpMethod.Put, prefix), cancellationToken).ConfigureAwait(false);
         return KevaJson.Read(answer.Body.Span, ApiJson.Default.SpaceModel).ToPublic();
     }
 

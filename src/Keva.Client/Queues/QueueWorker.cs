@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Keva.Api;
 
 namespace Keva.Client.Queues;
 

@@ -5,7 +5,6 @@ using Keva.Api;
 using Keva.Cli.Commands.Gossip;
 using Keva.Cli.Commands.Shell;
 using Keva.Cli.Outputs;
-using Keva.Client;
 using Keva.Client.Operations;
 using Keva.Node.Base.Text;
 using Keva.Node.Configuration.Hocon;

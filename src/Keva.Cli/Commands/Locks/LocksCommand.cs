@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using Keva.Api;
-using Keva.Client;
 using Spectre.Console;
 
 namespace Keva.Cli.Commands.Locks;

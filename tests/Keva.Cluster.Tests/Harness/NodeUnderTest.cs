@@ -25,7 +25,6 @@ internal sealed class NodeUnderTest(
     private readonly StringBuilder earlierLogs = new();
     private readonly StringBuilder earlierOutput = new();
     private KevaProcess? process;
-    private bool hasStarted;
     private NodeClient? client;
 
     public string Name { get; } = name;
@@ -88,9 +87,6 @@ internal sealed class NodeUnderTest(
 
     public void Start(params string[] moreSettings)
     {
-        // Only a founder needs the command version, and a restart may run an older release that refuses the setting.
-        var own = hasStarted ? settings.Where(setting => setting != NotUpgraded.Setting) : settings;
-        hasStarted = true;
         KeepLogs();
         string[] place = ConfigFile is { } file
             ? ["--config-file", file]
@@ -104,7 +100,7 @@ internal sealed class NodeUnderTest(
         process = KevaProcess.Start(
             [
                 "start", "--node-identity", Name, "--working-directory", DataDirectory, .. place, .. seeds, .. founding, .. etcd,
-                .. defaults.Concat(own).Concat(moreSettings).SelectMany(setting => new[] { "--set", setting }),
+                .. defaults.Concat(settings).Concat(moreSettings).SelectMany(setting => new[] { "--set", setting }),
             ],
             openFiles: OpenFiles,
             environment: Environment,

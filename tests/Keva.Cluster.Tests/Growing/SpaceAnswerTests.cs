@@ -113,7 +113,7 @@ public sealed partial class SpaceAnswerTests(ITestOutputHelper output)
         string Fill(string text) => text.Replace("@", prefix, StringComparison.Ordinal).Replace("#", tag, StringComparison.Ordinal);
     }
 
-    /// <summary>The answer without its routing, with revisions numbered as they appear, and times in hours.</summary>
+    /// <summary>The answer without its routing, with the keys' revisions numbered as they appear, and times in hours.</summary>
     private static string Comparable(Answer answer, string prefix, Dictionary<string, int> revisions)
     {
         var headers = answer.Headers
@@ -121,7 +121,10 @@ public sealed partial class SpaceAnswerTests(ITestOutputHelper output)
             .Select(header => $"{header.Key}: {header.Value}")
             .Order(StringComparer.Ordinal);
         var text = $"{(int)answer.Status} {string.Join("; ", headers)} {answer.Text}".Replace(prefix, "@", StringComparison.Ordinal);
-        text = Revisions().Replace(text, found =>
+
+        // In a cluster with spaces, even a write that changes nothing raises the group's revision.
+        text = OtherRevisions().Replace(text, "#");
+        text = KeyRevisions().Replace(text, found =>
         {
             revisions.TryAdd(found.Value, revisions.Count);
             return $"#{revisions[found.Value]}";
@@ -130,8 +133,11 @@ public sealed partial class SpaceAnswerTests(ITestOutputHelper output)
         return TimesToLive().Replace(text, found => $"{Math.Round(long.Parse(found.Value, CultureInfo.InvariantCulture) / 3600.0)}h");
     }
 
-    [GeneratedRegex("""(?<=Revision: |ETag: "|revision":|created":|revision is |, not )\d+""", RegexOptions.None, 1000)]
-    private static partial Regex Revisions();
+    [GeneratedRegex("""(?<=ETag: "|created":|revision is |, not )\d+""", RegexOptions.None, 1000)]
+    private static partial Regex KeyRevisions();
+
+    [GeneratedRegex("""(?<=Revision: |revision":)\d+""", RegexOptions.None, 1000)]
+    private static partial Regex OtherRevisions();
 
     [GeneratedRegex("""(?<=ttl_ms":)\d+""", RegexOptions.None, 1000)]
     private static partial Regex Milliseconds();

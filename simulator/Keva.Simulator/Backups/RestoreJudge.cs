@@ -110,11 +110,18 @@ internal sealed class RestoreJudge(SimulatedCluster cluster, SimulatedBackupDisk
             foreach (var value in past.Where((_, at) => at % ((past.Count / 8) + 1) == 0))
             {
                 var printed = $"{key} has revision {value.Moment.Revision} at {MarkedTime.TextOf(value.Time)}";
+                var expected = value.Kind == PastChange.Set ? value.Moment.Revision : (long?)null;
+                if (value.OnlyIn is { } file)
+                {
+                    var stored = BackupContent.Read(disk.OpenRead(file)).Keys.GetValueOrDefault(key)?.ModRevision;
+                    Require(stored == expected, Rule, $"{key} has revision {value.Moment.Revision} in {file}, but that file has {stored}");
+                    continue;
+                }
+
                 try
                 {
                     var point = finder.Find(RestoreTarget.Parse(MarkedTime.TextOf(value.Time), default, zone: null));
                     var restored = Build(point).Keys.GetValueOrDefault(key)?.ModRevision;
-                    var expected = value.Kind == PastChange.Set ? value.Moment.Revision : (long?)null;
                     Require(restored == expected, Rule, $"{printed}, but that time gives {point.Moment}");
                 }
                 catch (UnrestorableException refusal)

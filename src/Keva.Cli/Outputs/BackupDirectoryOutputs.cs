@@ -28,4 +28,6 @@ internal sealed record GapOutput(DateTime From, DateTime To);
 /// <summary>A line of <c>keva backup history</c>.</summary>
 /// <param name="Change">set, deleted or expired.</param>
 /// <param name="FromBackup">Whether only a backup shows the change, so that it may be much older than the time.</param>
-internal sealed record PastValueOutput(string Change, long Revision, DateTime Time, bool FromBackup, string? Val, string? Val64);
+/// <param name="OnlyIn">The backup to restore for this value, if a restore to the time would lack the key.</param>
+internal sealed record PastValueOutput(
+    string Change, long Revision, DateTime Time, bool FromBackup, string? Val, string? Val64, string? OnlyIn);

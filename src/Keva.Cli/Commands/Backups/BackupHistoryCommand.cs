@@ -123,13 +123,15 @@ internal static class BackupHistoryCommand
             past.Time.UtcDateTime,
             past.IsFromBackup,
             past.Kind == PastChange.Set && isText ? Encoding.UTF8.GetString(past.Value) : null,
-            isText ? null : Convert.ToBase64String(past.Value));
+            isText ? null : Convert.ToBase64String(past.Value),
+            past.OnlyIn);
     }
 
     private static string ToText(PastValue past)
     {
         var time = $"{(past.IsFromBackup ? "before" : "    at")} {MarkedTime.TextOf(past.Time)}";
+        var source = past.OnlyIn is { } file ? $"    in {Terminal.OneLine(file)}" : time;
         var value = past.Kind == PastChange.Set ? $"  {Terminal.OneLine(Terminal.TextOf(past.Value))}" : "";
-        return string.Create(CultureInfo.InvariantCulture, $"{time}  revision {past.Moment.Revision}  {NameOf(past.Kind)}{value}");
+        return string.Create(CultureInfo.InvariantCulture, $"{source}  revision {past.Moment.Revision}  {NameOf(past.Kind)}{value}");
     }
 }

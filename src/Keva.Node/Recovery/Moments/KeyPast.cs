@@ -22,6 +22,11 @@ internal sealed record PastValue(PastChange Kind, Moment Moment, byte[] Value, b
 {
     /// <summary>The <see cref="MarkedTime"/> that selects this value in a restore.</summary>
     public DateTimeOffset Time { get; init; } = MarkedTime.Of(Moment.Time, Moment.Revision);
+
+    /// <summary>
+    /// The backup that has the value, if no time selects the value. A restore to a time lacks the keys whose changes are not saved.
+    /// </summary>
+    public string? OnlyIn { get; init; }
 }
 
 /// <summary>Finds the values that a key had, in all backups and changes of a cluster.</summary>
@@ -55,12 +60,13 @@ internal sealed class KeyPast(IBackupDisk disk, ClusterFiles cluster, byte[] key
                 continue;
             }
 
+            var lacksChanges = IsLeftOut(backup.Without);
             if (backup.Moment.Revision > known && await ReadBackupAsync(backup, cancellation) is { } stored)
             {
-                yield return stored;
+                yield return lacksChanges ? stored with { OnlyIn = backup.File } : stored;
             }
 
-            if (IsLeftOut(backup.Without))
+            if (lacksChanges)
             {
                 continue;
             }

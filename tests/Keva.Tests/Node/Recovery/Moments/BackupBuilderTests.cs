@@ -54,6 +54,19 @@ public sealed class BackupBuilderTests : IDisposable
         Assert.Equal(await SampleBackup.ReadAsync(chain.States[3]), await RestoreAsync(RestoreTarget.Latest));
     }
 
+    [Theory]
+    [InlineData("cache/a", true)]
+    [InlineData("a", false)]
+    public async Task The_history_of_a_key_names_its_backup_exactly_if_no_time_restores_the_key(string key, bool isLeftOut)
+    {
+        new SampleChain(directory.Path) { Without = ["cache/"] }.Run(Set("a", "1"), Set("cache/a", "1")).BackUp();
+        var files = await ReadAsync(directory.Path);
+
+        var values = await new KeyPast(new BackupDisk(directory.Path), files, Bytes(key), static _ => { }).ReadAsync(default).ToListAsync();
+
+        Assert.Equal(isLeftOut ? files.Backups[0].File : null, Assert.Single(values).OnlyIn);
+    }
+
     [Fact]
     public async Task A_left_out_prefix_has_no_keys_rather_than_stale_ones()
     {

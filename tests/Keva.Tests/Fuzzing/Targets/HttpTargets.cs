@@ -27,8 +27,7 @@ internal static class HttpTargets
     [
         new FuzzTarget("HTTP command", ReadCommand, CommandJson.Corpus)
         {
-            // The obsolete KevaCommandParser only calls JsonCommandParser.
-            Covers = ["JsonCommandParser.TryParse", "KevaCommandParser.TryParse", "Counters.Parse"],
+            Covers = ["JsonCommandParser.TryParse", "Counters.Parse"],
             Tokens = CommandJson.Tokens,
             Generate = CommandJson.Generate,
             Limits = new FuzzLimits { BytesPerByte = 64 },

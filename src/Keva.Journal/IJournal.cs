@@ -8,7 +8,7 @@ namespace Keva.Journal;
 /// the <see cref="IJournalEvents"/> that it got when it was opened. Calls take effect in the order in which they were
 /// made.
 /// </summary>
-public interface IJournal : IDisposable
+internal interface IJournal : IDisposable
 {
     /// <summary>
     /// Reads all events of a group and reports them with <see cref="IJournalEvents.Replayed"/>. If an event is damaged

@@ -8,7 +8,7 @@ namespace Keva.Journal;
 /// scheduler calls them. An implementation must return at once, must not throw, and must not call <see cref="IDisposable.Dispose"/> on the
 /// journal.
 /// </summary>
-public interface IJournalEvents
+internal interface IJournalEvents
 {
     /// <summary>The result of <see cref="IJournal.Replay"/>: all events of the group, in order.</summary>
     void Replayed(GroupId group, IReadOnlyList<LogEvent> events);

@@ -9,7 +9,7 @@ namespace Keva.Journal;
 /// <param name="file">The damaged file.</param>
 /// <param name="row">The number of the damaged row, if it is known.</param>
 /// <param name="damage">What is wrong, as a clause without a full stop.</param>
-public sealed class JournalCorruptException(string file, long? row, string damage, Exception? inner = null)
+internal sealed class JournalCorruptException(string file, long? row, string damage, Exception? inner = null)
     : StorageException(new StorageProblem(StorageProblemKind.Corrupt, Describe(file, row, damage)), inner)
 {
     public string File { get; } = file;

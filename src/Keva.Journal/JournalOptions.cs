@@ -4,7 +4,7 @@ namespace Keva.Journal;
 /// Tuning settings of <see cref="SqliteJournal"/>, which trade write latency against disk work. The defaults need to be changed only for
 /// experiments.
 /// </summary>
-public sealed record JournalOptions
+internal sealed record JournalOptions
 {
     public static readonly JournalOptions Default = new();
 

@@ -6,7 +6,7 @@ namespace Keva.Journal;
 /// <param name="PayloadBytes">Bytes of payload in these rows.</param>
 /// <param name="Duration">The time until the transaction was durable, including the sync to disk.</param>
 /// <param name="IsLast">True if no other write was waiting when the transaction became durable.</param>
-public readonly record struct JournalCommit(int Writes, int Rows, long PayloadBytes, TimeSpan Duration, bool IsLast);
+internal readonly record struct JournalCommit(int Writes, int Rows, long PayloadBytes, TimeSpan Duration, bool IsLast);
 
 /// <summary>Counters since the journal was opened.</summary>
 /// <param name="QueueDepth">Writes that were submitted but are not durable yet.</param>
@@ -16,7 +16,7 @@ public readonly record struct JournalCommit(int Writes, int Rows, long PayloadBy
 /// <param name="PayloadBytes">Bytes of payload in the inserted rows.</param>
 /// <param name="LastCommitDuration">How long the last transaction took; zero before the first.</param>
 /// <param name="IsStalled">Whether writes wait because the disk is full or read-only.</param>
-public readonly record struct JournalStatistics(
+internal readonly record struct JournalStatistics(
     int QueueDepth,
     long Commits,
     long Writes,

@@ -8,7 +8,7 @@ namespace Keva.Journal;
 /// The checkpoint in a SQLite file. The store has a thread of its own for writing, loading and receiving. Each open snapshot has its own
 /// thread, too.
 /// </summary>
-public sealed class SqliteCheckpointStore : ICheckpointStore
+internal sealed class SqliteCheckpointStore : ICheckpointStore
 {
     // Load delivers at most this many records at a time, so that their array stays below 85,000 bytes. The garbage collector puts larger
     // arrays into its oldest generation, and frees them only in a full collection.

@@ -11,7 +11,7 @@ namespace Keva.Journal;
 /// The journal in a SQLite file, with a thread of its own. It uses group commit: all writes that arrive while the disk is busy, from all
 /// Raft groups, share the next transaction and a single sync to disk.
 /// </summary>
-public sealed class SqliteJournal : IJournal
+internal sealed class SqliteJournal : IJournal
 {
     private readonly TimedStorage storage;
     private readonly IJournalEvents events;

@@ -1,7 +1,7 @@
 namespace Keva.Journal;
 
 /// <summary>The kind of a problem with a file. The kind determines how the node and the operator can react.</summary>
-public enum StorageProblemKind
+internal enum StorageProblemKind
 {
     /// <summary>There is no disk space, or a quota is used up. Writes succeed again once there is space.</summary>
     DiskFull,
@@ -39,7 +39,7 @@ public enum StorageProblemKind
 }
 
 /// <summary>Describes a problem with a file. The message is for the operator: it names the file and says what to do.</summary>
-public sealed record StorageProblem(StorageProblemKind Kind, string Message)
+internal sealed record StorageProblem(StorageProblemKind Kind, string Message)
 {
     /// <summary>Whether the same operation can succeed later, once the disk has space or the file system is writable again.</summary>
     public bool IsTransient => Kind is StorageProblemKind.DiskFull or StorageProblemKind.ReadOnly or StorageProblemKind.Unavailable;
@@ -75,7 +75,7 @@ public sealed record StorageProblem(StorageProblemKind Kind, string Message)
 }
 
 /// <summary>A file operation failed.</summary>
-public class StorageException(StorageProblem problem, Exception? inner = null) : IOException(problem.Message, inner)
+internal class StorageException(StorageProblem problem, Exception? inner = null) : IOException(problem.Message, inner)
 {
     public StorageProblem Problem { get; } = problem;
 }

@@ -4,7 +4,7 @@ namespace Keva.Raft;
 /// The index and the term of an entry. If two logs contain the same id, they are identical up to and including that entry (Log Matching
 /// Property, §3.5).
 /// </summary>
-public readonly record struct EntryId(LogIndex Index, Term Term)
+internal readonly record struct EntryId(LogIndex Index, Term Term)
 {
     public static readonly EntryId Zero = new(LogIndex.Zero, Term.Zero);
 

@@ -4,7 +4,7 @@ namespace Keva.Raft;
 /// Identifies the Raft group that a message or a record belongs to. Each space (a separately replicated set of keys) has a group of its
 /// own. Group 0 stores all keys that are not in a space.
 /// </summary>
-public readonly record struct GroupId(uint Value) : IComparable<GroupId>
+internal readonly record struct GroupId(uint Value) : IComparable<GroupId>
 {
     public static readonly GroupId Zero = new(0);
 

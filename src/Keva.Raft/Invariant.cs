@@ -7,7 +7,7 @@ namespace Keva.Raft;
 /// Assertions that are enabled in every build. A check that fails means that this program has a bug. The exception must stop the node and
 /// must not be handled, because a node that continues could lose acknowledged data.
 /// </summary>
-public static class Invariant
+internal static class Invariant
 {
     public static void Check(
         [DoesNotReturnIf(false)] bool condition,
@@ -26,4 +26,4 @@ public static class Invariant
 }
 
 /// <summary>A rule that must always hold was violated. The node must stop.</summary>
-public sealed class InvariantViolationException(string message) : Exception(message);
+internal sealed class InvariantViolationException(string message) : Exception(message);

@@ -1,7 +1,7 @@
 namespace Keva.Raft;
 
 /// <summary>The position of an entry in the log. The first entry has index 1. Zero is the position before the first entry.</summary>
-public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
+internal readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 {
     public static readonly LogIndex Zero = new(0);
 

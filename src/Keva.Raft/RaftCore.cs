@@ -12,7 +12,7 @@ namespace Keva.Raft;
 /// <see cref="Tick"/> and <see cref="Step"/>. After passing inputs, the caller must call <see cref="TakeReady"/> and carry out the outputs
 /// that it returns. <see cref="Driver.RaftDriver"/> does that in the right order.
 /// </summary>
-public sealed class RaftCore : IRoleTransitions
+internal sealed class RaftCore : IRoleTransitions
 {
     private readonly RaftState state;
     private Role role;
@@ -536,7 +536,7 @@ public sealed class RaftCore : IRoleTransitions
 }
 
 /// <summary>What a leader knows about a follower.</summary>
-public sealed record FollowerStatus(
+internal sealed record FollowerStatus(
     NodeId Id,
     ReplicationState State,
     LogIndex MatchIndex,

@@ -1,7 +1,7 @@
 namespace Keva.Raft;
 
 /// <summary>The settings of a server. Times are in ticks. The owner of the driver decides how long a tick is.</summary>
-public sealed record RaftOptions
+internal sealed record RaftOptions
 {
     internal const long DefaultRetainedLogBytes = 16 * 1024 * 1024;
 

@@ -5,7 +5,7 @@ using Keva.Raft.Messages;
 namespace Keva.Raft;
 
 /// <summary>What must be on this server's disk before a message may be sent.</summary>
-public enum Durability
+internal enum Durability
 {
     /// <summary>
     /// The current term and vote must be on disk (figure 3.1: persistent state is updated before responding). Even a leader's AppendEntries
@@ -18,13 +18,13 @@ public enum Durability
 }
 
 /// <summary>A message that may be sent once <paramref name="After"/> is on disk.</summary>
-public readonly record struct OutgoingMessage(NodeId To, RaftMessage Message, Durability After);
+internal readonly record struct OutgoingMessage(NodeId To, RaftMessage Message, Durability After);
 
 /// <summary>A read that any server may answer once it has applied the log up to <paramref name="ReadIndex"/>.</summary>
-public readonly record struct ConfirmedRead(long ReadId, LogIndex ReadIndex);
+internal readonly record struct ConfirmedRead(long ReadId, LogIndex ReadIndex);
 
 /// <summary>A chunk of a snapshot from the leader of the current term.</summary>
-public readonly record struct IncomingSnapshotChunk(NodeId From, InstallSnapshotRequest Request)
+internal readonly record struct IncomingSnapshotChunk(NodeId From, InstallSnapshotRequest Request)
 {
     /// <summary>The leader's recent terms; null if they are unknown.</summary>
     internal TermHistory? Terms { get; init; }
@@ -38,7 +38,7 @@ public readonly record struct IncomingSnapshotChunk(NodeId From, InstallSnapshot
 /// writes to the journal. Each of the <see cref="Messages"/> has a <see cref="Durability"/>, which says what must be on disk before the
 /// driver may send the message. The driver may apply <see cref="Committed"/> at once.
 /// </summary>
-public sealed class Ready
+internal sealed class Ready
 {
     /// <summary>The new term and vote; null if they have not changed.</summary>
     public HardState? HardState { get; init; }

@@ -4,7 +4,7 @@ namespace Keva.Serf;
 /// How often nodes send gossip, and how long they wait for each other. One set of these values is called a profile, and all nodes of a
 /// cluster should use the same profile. The defaults are those of Serf's profile lan (memberlist 0.2.2, config.go).
 /// </summary>
-public sealed record GossipTiming
+internal sealed record GossipTiming
 {
     public static GossipTiming Lan { get; } = new();
 

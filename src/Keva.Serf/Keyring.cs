@@ -4,7 +4,7 @@ namespace Keva.Serf;
 /// The keys that encrypt gossip. The first key, called the primary key, is used for encryption. Any key may be used for decryption. A
 /// keyring is immutable. Without keys, gossip is in plain text.
 /// </summary>
-public sealed class Keyring
+internal sealed class Keyring
 {
     /// <summary>
     /// The maximum number of keys in a keyring. The number is limited because a node may have to try every key to decrypt a message.

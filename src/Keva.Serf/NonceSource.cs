@@ -5,4 +5,4 @@ namespace Keva.Serf;
 /// outside of tests, this must be a cryptographic random number generator and not the seeded generator that the protocol uses for its other
 /// random choices.
 /// </summary>
-public delegate void NonceSource(Span<byte> nonce);
+internal delegate void NonceSource(Span<byte> nonce);

@@ -12,7 +12,7 @@ namespace Keva.Serf;
 /// the current time, which must never go backwards. After each input, <see cref="Drain"/> returns what the caller has to do, and
 /// <see cref="NextDue"/> says when to call <see cref="OnTimer"/>. Only one thread at a time may use the node.
 /// </summary>
-public sealed class SerfNode
+internal sealed class SerfNode
 {
     private readonly SerfOptions options;
     private readonly TimerQueue timers = new();

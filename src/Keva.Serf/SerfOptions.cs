@@ -3,7 +3,7 @@ using System.Net;
 namespace Keva.Serf;
 
 /// <summary>The settings of a node: its name, its address, and how it behaves in its cluster.</summary>
-public sealed record SerfOptions
+internal sealed record SerfOptions
 {
     /// <summary>The node's name. It must be unique in the cluster and have at most 256 bytes in UTF-8.</summary>
     public required string Name { get; init; }

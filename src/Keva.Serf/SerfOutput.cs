@@ -6,26 +6,26 @@ namespace Keva.Serf;
 /// An output of a <see cref="SerfNode"/>: an action that the node's caller must perform, or information that the caller may want. Process
 /// outputs in the order in which they are returned.
 /// </summary>
-public abstract record SerfOutput;
+internal abstract record SerfOutput;
 
-public sealed record SendDatagram(IPEndPoint To, byte[] Bytes) : SerfOutput;
+internal sealed record SendDatagram(IPEndPoint To, byte[] Bytes) : SerfOutput;
 
 /// <summary>
 /// Connect to the address and send the bytes. Pass what arrives to <see cref="SerfNode.OnStreamData"/>. Call
 /// <see cref="SerfNode.OnStreamClosed"/> when the stream ends or if the connection cannot be established.
 /// </summary>
-public sealed record OpenStream(long Stream, IPEndPoint To, byte[] Bytes) : SerfOutput;
+internal sealed record OpenStream(long Stream, IPEndPoint To, byte[] Bytes) : SerfOutput;
 
 /// <summary>Send the bytes on a stream that another node has opened.</summary>
-public sealed record WriteStream(long Stream, byte[] Bytes) : SerfOutput;
+internal sealed record WriteStream(long Stream, byte[] Bytes) : SerfOutput;
 
 /// <summary>
 /// Send everything that has been written to the stream, then close the stream. The node ignores all further input from the stream.
 /// </summary>
-public sealed record CloseStream(long Stream) : SerfOutput;
+internal sealed record CloseStream(long Stream) : SerfOutput;
 
 /// <summary>A member has answered a ping. <paramref name="RoundTrip"/> is how long the answer took.</summary>
-public sealed record MemberPinged(string Name, TimeSpan RoundTrip) : SerfOutput;
+internal sealed record MemberPinged(string Name, TimeSpan RoundTrip) : SerfOutput;
 
 public enum MemberEventKind
 {
@@ -44,24 +44,24 @@ public enum MemberEventKind
     Reaped,
 }
 
-public sealed record MemberChanged(MemberEventKind Kind, Member Member) : SerfOutput;
+internal sealed record MemberChanged(MemberEventKind Kind, Member Member) : SerfOutput;
 
 /// <summary>A user event. Each event is delivered once. That includes the events that this node has sent itself.</summary>
-public sealed record UserEventReceived(ulong LamportTime, string Name, byte[] Payload, bool Coalesce) : SerfOutput;
+internal sealed record UserEventReceived(ulong LamportTime, string Name, byte[] Payload, bool Coalesce) : SerfOutput;
 
 /// <summary>A query for the application. Answer it with <see cref="SerfNode.Respond"/>.</summary>
-public sealed record QueryReceived(ReceivedQuery Query) : SerfOutput;
+internal sealed record QueryReceived(ReceivedQuery Query) : SerfOutput;
 
 /// <summary>A node has received the query and may answer it.</summary>
-public sealed record QueryAcknowledged(QueryId Query, string From) : SerfOutput;
+internal sealed record QueryAcknowledged(QueryId Query, string From) : SerfOutput;
 
-public sealed record QueryAnswered(QueryId Query, string From, byte[] Payload) : SerfOutput;
+internal sealed record QueryAnswered(QueryId Query, string From, byte[] Payload) : SerfOutput;
 
 /// <summary>The query is closed, and no more answers will follow.</summary>
-public sealed record QueryFinished(QueryId Query, int Acknowledgements, int Answers) : SerfOutput;
+internal sealed record QueryFinished(QueryId Query, int Acknowledgements, int Answers) : SerfOutput;
 
 /// <summary>The <see cref="SerfNode.Join"/> with this number has tried all its addresses.</summary>
-public sealed record JoinFinished(long Join, int Contacted, IReadOnlyList<JoinFailure> Failures) : SerfOutput;
+internal sealed record JoinFinished(long Join, int Contacted, IReadOnlyList<JoinFailure> Failures) : SerfOutput;
 
 /// <param name="Address">The address that did not let this node join.</param>
 /// <param name="Reason">Why the join failed at this address.</param>
@@ -69,25 +69,25 @@ public sealed record JoinFinished(long Join, int Contacted, IReadOnlyList<JoinFa
 /// Set if the join failed because the other side's member list contains a node of another cluster (<see cref="SerfOptions.Admits"/>).
 /// Contains the tags of that node.
 /// </param>
-public sealed record JoinFailure(IPEndPoint Address, string Reason, IReadOnlyDictionary<string, string>? StrangerTags = null);
+internal sealed record JoinFailure(IPEndPoint Address, string Reason, IReadOnlyDictionary<string, string>? StrangerTags = null);
 
 /// <summary>The node has left the cluster. The caller may close its sockets.</summary>
-public sealed record LeaveFinished : SerfOutput;
+internal sealed record LeaveFinished : SerfOutput;
 
 /// <summary>
 /// The keyring has changed. Save it and call <see cref="SerfNode.OnKeyringSaved"/>; only then does the node that asked for the change get
 /// an answer.
 /// </summary>
-public sealed record KeyringChanged(Keyring Keyring, ReceivedQuery Query) : SerfOutput;
+internal sealed record KeyringChanged(Keyring Keyring, ReceivedQuery Query) : SerfOutput;
 
 /// <summary>The result of an operation on the keys of the cluster.</summary>
-public sealed record KeyOperationFinished(QueryId Query, KeyOperationResult Result) : SerfOutput;
+internal sealed record KeyOperationFinished(QueryId Query, KeyOperationResult Result) : SerfOutput;
 
 /// <summary>A node at another address claims the name of a member. The cluster keeps the address that it already knows.</summary>
-public sealed record NameConflict(string Name, IPEndPoint Known, IPEndPoint Claimant) : SerfOutput;
+internal sealed record NameConflict(string Name, IPEndPoint Known, IPEndPoint Claimant) : SerfOutput;
 
 /// <summary>
 /// This node has lost the members' vote on its name, and another node with the same name answers at a different address. So this node must
 /// stop. It sends nothing more.
 /// </summary>
-public sealed record NameConflictLost(int Answers, int InFavour) : SerfOutput;
+internal sealed record NameConflictLost(int Answers, int InFavour) : SerfOutput;

@@ -9,7 +9,7 @@ namespace Keva.Store;
 /// <param name="Revision">The revision of the store after the command.</param>
 /// <param name="Existed">Whether the key had a value before.</param>
 /// <param name="Previous">For a delete, the value that it removed; otherwise empty.</param>
-public readonly record struct ApplyResult(
+internal readonly record struct ApplyResult(
     ProposalOrigin Origin,
     CommandKind Kind,
     long Revision,

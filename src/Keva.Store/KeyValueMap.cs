@@ -6,7 +6,7 @@ namespace Keva.Store;
 /// A B+ tree of records, ordered by key. Keys are compared byte by byte, and the bytes are unsigned. Only one thread at a time may use the
 /// map while it changes. Once nobody changes it any more, any number of threads may read it.
 /// </summary>
-public sealed class KeyValueMap
+internal sealed class KeyValueMap
 {
     private TreeNode root;
     private readonly Leaf first;

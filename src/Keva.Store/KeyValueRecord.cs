@@ -70,7 +70,7 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
 
     public Lifetime Lifetime => HasLifetime ? Lifetime.Read(Marks, ValueSpan) : default;
 
-    public RecordView View
+    internal RecordView View
     {
         get
         {
@@ -117,7 +117,7 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
     /// Copies key and value into a record with an array of its own. The key and the value usually lie in a network or journal buffer of up
     /// to several megabytes, and a reference to them would keep the whole buffer alive.
     /// </summary>
-    public static KeyValueRecord Create(RecordView view) =>
+    internal static KeyValueRecord Create(RecordView view) =>
         At(GC.AllocateUninitializedArray<byte>(SizeWithoutHash(view)), 0).WriteFields(view);
 
     /// <summary>Creates a record for a state that refers to the value, instead of copying it. The value must never change.</summary>

@@ -7,7 +7,7 @@ namespace Keva.Store;
 /// The records of a map in the order of their keys, from some position to the end. If the map changes during an
 /// enumeration, the enumeration throws an <see cref="InvalidOperationException"/>.
 /// </summary>
-public readonly struct RecordRange : IEnumerable<KeyValueRecord>
+internal readonly struct RecordRange : IEnumerable<KeyValueRecord>
 {
     private readonly KeyValueMap map;
     private readonly Leaf leaf;

@@ -5,7 +5,7 @@ namespace Keva.Store;
 /// state machine copies it into a <see cref="KeyValueRecord"/>. The value and the version are in their stored form, which includes the
 /// <see cref="Lifetime"/>.
 /// </summary>
-public readonly ref struct RecordView
+internal readonly ref struct RecordView
 {
     public RecordView(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long createRevision, long modRevision, long version)
     {

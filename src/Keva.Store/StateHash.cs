@@ -12,7 +12,7 @@ namespace Keva.Store;
 /// The hash detects damaged checkpoints, and replicas that differ from each other. It does not stop an attacker who chooses keys and values
 /// so that two states get the same hash: sums of hashes are too weak for that.
 /// </remarks>
-public struct StateHash
+internal struct StateHash
 {
     // This prefix ensures that the bytes hashed for the revision differ from the bytes hashed for any record. The two inputs also differ in
     // length: a record's input is always longer.

@@ -15,7 +15,7 @@ namespace Keva.Store;
 /// that applied the same entries are equal. Only one thread at a time may use a state machine, but any thread may read
 /// the records that it returns.
 /// </summary>
-public sealed class StateMachine
+internal sealed class StateMachine
 {
     private readonly StateMarks marks = new();
     private RecordTable table;

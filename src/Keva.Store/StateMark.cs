@@ -4,4 +4,4 @@ namespace Keva.Store;
 /// The hash of the state after the entry at <paramref name="Index"/>. Replicas compare these hashes to detect that their states have
 /// diverged.
 /// </summary>
-public readonly record struct StateMark(long Index, UInt128 Hash);
+internal readonly record struct StateMark(long Index, UInt128 Hash);

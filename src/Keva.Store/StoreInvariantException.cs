@@ -5,4 +5,4 @@ namespace Keva.Store;
 /// and a tree whose keys are out of order. The node must stop, because otherwise its state could differ from that of
 /// the other replicas.
 /// </summary>
-public sealed class StoreInvariantException(string message) : Exception(message);
+internal sealed class StoreInvariantException(string message) : Exception(message);

@@ -4,7 +4,7 @@ namespace Keva.Store;
 /// Limits for what clients can create. Every replica must use the same limits, or the states of the replicas would
 /// differ.
 /// </summary>
-public static class StoreLimits
+internal static class StoreLimits
 {
     /// <summary>
     /// The maximum number of sessions in older releases. A cluster lifts this limit when a client first reaches it. Further sessions count

@@ -45,7 +45,7 @@ namespace Keva.Store;
 /// </code>
 /// Numbers in keys are big endian, so that the order of the keys is the order of the numbers.
 /// </remarks>
-public static class SystemKeys
+internal static class SystemKeys
 {
     private const byte Mark = 0xff;
     private const int ClassAt = 1;

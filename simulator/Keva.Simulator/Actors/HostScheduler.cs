@@ -9,7 +9,7 @@ namespace Keva.Simulator.Actors;
 /// The scheduler of a simulated machine, which runs in virtual time by the machine's clock. Akka creates this object, because the
 /// configuration of the actor system names its type.
 /// </summary>
-public sealed class HostScheduler(Config config, ILoggingAdapter log) : ActionScheduler(config, log)
+internal sealed class HostScheduler(Config config, ILoggingAdapter log) : ActionScheduler(config, log)
 {
     private readonly DeterministicHost host = DeterministicHost.Starting;
 

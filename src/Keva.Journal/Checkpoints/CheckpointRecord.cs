@@ -7,7 +7,7 @@ namespace Keva.Journal.Checkpoints;
 /// <summary>
 /// A key with its value, revisions and version, as stored in a checkpoint. The bytes of the key and the value must not be modified.
 /// </summary>
-public readonly record struct CheckpointRecord(
+internal readonly record struct CheckpointRecord(
     ReadOnlyMemory<byte> Key,
     ReadOnlyMemory<byte> Value,
     long CreateRevision,
@@ -24,7 +24,7 @@ public readonly record struct CheckpointRecord(
 /// <summary>
 /// Holds a key that has changed since the last checkpoint, and that key's new record. The record is null if the key was deleted.
 /// </summary>
-public readonly record struct CheckpointChange(ReadOnlyMemory<byte> Key, CheckpointRecord? Record)
+internal readonly record struct CheckpointChange(ReadOnlyMemory<byte> Key, CheckpointRecord? Record)
 {
     /// <summary>
     /// If not null, the change deletes all keys from <see cref="Key"/> up to, but not including, this key. Such changes must come first in
@@ -38,7 +38,7 @@ public readonly record struct CheckpointChange(ReadOnlyMemory<byte> Key, Checkpo
 /// <param name="Revision">The revision of the store after that entry.</param>
 /// <param name="StateHash">The hash of the state after that entry.</param>
 /// <param name="Configuration">The Raft configuration at that entry.</param>
-public sealed record CheckpointMetadata(EntryId Applied, long Revision, UInt128 StateHash, ClusterConfiguration Configuration)
+internal sealed record CheckpointMetadata(EntryId Applied, long Revision, UInt128 StateHash, ClusterConfiguration Configuration)
 {
     /// <summary>The recent terms. They end before <see cref="Applied"/> if an older release has written the checkpoint since.</summary>
     internal TermHistory Terms { get; init; } = TermHistory.Empty;
@@ -50,4 +50,4 @@ public sealed record CheckpointMetadata(EntryId Applied, long Revision, UInt128 
 /// The records. The receiver owns the array. The array is empty only in the single chunk of an empty snapshot.
 /// </param>
 /// <param name="IsLast">Whether this is the last chunk.</param>
-public sealed record CheckpointChunk(long Number, CheckpointRecord[] Records, bool IsLast);
+internal sealed record CheckpointChunk(long Number, CheckpointRecord[] Records, bool IsLast);

@@ -7,7 +7,7 @@ namespace Keva.Journal.Checkpoints;
 /// action must return at once and must not throw. After a transient problem (<see cref="StorageProblem.IsTransient"/>), nothing has
 /// changed, and the caller can repeat the call. After any other problem with a write, the store refuses all further writes.
 /// </summary>
-public interface ICheckpointStore : IDisposable
+internal interface ICheckpointStore : IDisposable
 {
     /// <summary>Reads and verifies the whole checkpoint, in the order of the keys.</summary>
     void Load(ICheckpointLoad load);
@@ -40,7 +40,7 @@ public interface ICheckpointStore : IDisposable
 }
 
 /// <summary>Receives the content of a checkpoint while the store reads it.</summary>
-public interface ICheckpointLoad
+internal interface ICheckpointLoad
 {
     /// <summary>
     /// Describes the checkpoint and says how many records will follow. Not called if nothing was ever written to the
@@ -64,18 +64,18 @@ public interface ICheckpointLoad
 }
 
 /// <summary>A snapshot, or the reason why there is none. Both are null if nothing was ever written to the checkpoint.</summary>
-public readonly record struct SnapshotOpening(ICheckpointSnapshot? Snapshot, StorageProblem? Problem);
+internal readonly record struct SnapshotOpening(ICheckpointSnapshot? Snapshot, StorageProblem? Problem);
 
 /// <summary>An incoming checkpoint, or the reason why there is none.</summary>
-public readonly record struct ReceiveOpening(IIncomingCheckpoint? Incoming, StorageProblem? Problem);
+internal readonly record struct ReceiveOpening(IIncomingCheckpoint? Incoming, StorageProblem? Problem);
 
 /// <summary>A chunk, or the reason why there is none.</summary>
-public readonly record struct ChunkReading(CheckpointChunk? Chunk, StorageProblem? Problem);
+internal readonly record struct ChunkReading(CheckpointChunk? Chunk, StorageProblem? Problem);
 
 /// <summary>
 /// A consistent state of the checkpoint that can be read in chunks. Dispose returns without waiting for the snapshot to close.
 /// </summary>
-public interface ICheckpointSnapshot : IDisposable
+internal interface ICheckpointSnapshot : IDisposable
 {
     CheckpointMetadata Metadata { get; }
 
@@ -94,7 +94,7 @@ public interface ICheckpointSnapshot : IDisposable
 /// A checkpoint that another node is sending. Calls take effect in order. Until <see cref="Install"/> is called, disposing of this object
 /// or ending the process discards the received records.
 /// </summary>
-public interface IIncomingCheckpoint : IDisposable
+internal interface IIncomingCheckpoint : IDisposable
 {
     /// <summary>Adds records. A record replaces an earlier one with the same key, so receiving a chunk twice does no harm.</summary>
     void Add(ReadOnlyMemory<CheckpointRecord> records, Action<StorageProblem?> completed);

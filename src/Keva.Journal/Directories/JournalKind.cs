@@ -1,7 +1,7 @@
 namespace Keva.Journal.Directories;
 
 /// <summary>Which journal stores a node's log. The names are written to <c>node.json</c>, so they never change their meaning.</summary>
-public enum JournalKind
+internal enum JournalKind
 {
     /// <summary>Keva's own journal, in <c>journal.db</c>.</summary>
     Keva,

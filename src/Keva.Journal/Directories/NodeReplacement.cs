@@ -1,7 +1,7 @@
 namespace Keva.Journal.Directories;
 
 /// <summary>Tells an operator what to do if the data of a node cannot be used.</summary>
-public static class NodeReplacement
+internal static class NodeReplacement
 {
     /// <summary>
     /// The advice, worded so that it can be appended to an error message. It tells the operator to use <c>--join</c>. Without that option,

@@ -9,7 +9,7 @@ namespace Keva.Journal.Directories;
 /// unfinished, and no node starts from it. After a crash at any moment, the directory either is as it was before or
 /// contains that file.
 /// </summary>
-public sealed class RestoringDirectory : IDisposable
+internal sealed class RestoringDirectory : IDisposable
 {
     private const string MarkerName = "restore-unfinished";
 

@@ -9,7 +9,7 @@ namespace Keva.Journal.Directories;
 /// to one node and one cluster. If anything is missing or wrong, Keva refuses the directory and explains why. A node must never start with
 /// only part of its data, because it could forget a vote and then vote twice in one term.
 /// </summary>
-public sealed class WorkingDirectory : IDisposable
+internal sealed class WorkingDirectory : IDisposable
 {
     /// <summary>The pattern that matches the main file of each space's checkpoint.</summary>
     internal const string SpaceCheckpoints = "space-*.db";

@@ -1,4 +1,4 @@
 namespace Keva.Journal.Directories;
 
 /// <summary>The working directory cannot be used in its present state. The message says why, and what to do.</summary>
-public sealed class WorkingDirectoryException(string message, Exception? inner = null) : IOException(message, inner);
+internal sealed class WorkingDirectoryException(string message, Exception? inner = null) : IOException(message, inner);

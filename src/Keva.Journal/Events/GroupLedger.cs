@@ -11,7 +11,7 @@ namespace Keva.Journal.Events;
 /// </summary>
 /// <param name="group">The group that the log belongs to.</param>
 /// <param name="journal">The journal's name in error messages.</param>
-public sealed class GroupLedger(GroupId group, string journal)
+internal sealed class GroupLedger(GroupId group, string journal)
 {
     // The writes that have not been reported as durable yet. Each item holds a write's number and the sequence number of its last event.
     private readonly Queue<(long Write, long Event)> unreported = new();

@@ -3,7 +3,7 @@ using Keva.Raft;
 namespace Keva.Journal.Events;
 
 /// <summary>What an event does to its group's log. The numbers are part of the format on disk.</summary>
-public enum LogEventKind
+internal enum LogEventKind
 {
     /// <summary>Appends a batch of entries. It replaces all existing entries from the first index of the batch on.</summary>
     Entries = 1,
@@ -36,10 +36,10 @@ public enum LogEventKind
 /// For entries, the batch, encoded in the same way as in messages between nodes. For a hard state, the vote. For a reset or trim, a
 /// <see cref="LogStart"/>.
 /// </param>
-public sealed record LogEvent(long Sequence, LogEventKind Kind, long FirstIndex, long LastIndex, long Term, ReadOnlyMemory<byte> Payload);
+internal sealed record LogEvent(long Sequence, LogEventKind Kind, long FirstIndex, long LastIndex, long Term, ReadOnlyMemory<byte> Payload);
 
 /// <summary>Events of one group that the journal must store together or not at all. There is at least one, and they are in order.</summary>
-public sealed record EventWrite(GroupId Group, IReadOnlyList<LogEvent> Events)
+internal sealed record EventWrite(GroupId Group, IReadOnlyList<LogEvent> Events)
 {
     public long LastSequence => Events[^1].Sequence;
 }

@@ -3,7 +3,7 @@ using Keva.Journal.Storage;
 namespace Keva.Journal.Sqlite;
 
 /// <summary>Switches on write-ahead logging for a SQLite file that another library opens and writes.</summary>
-public static class WriteAhead
+internal static class WriteAhead
 {
     /// <summary>
     /// Creates a database if it does not exist, and permanently switches it to write-ahead logging. A transaction then needs one

@@ -10,7 +10,7 @@ namespace Keva.Journal.Storage;
 /// the other. The checksum detects every burst error of up to 32 bits. For the record sizes that Keva uses, it also detects any change of
 /// up to five bits. It does not protect against deliberate tampering.
 /// </summary>
-public struct Crc32C
+internal struct Crc32C
 {
     private const int StripeWords = 512;
     private const int RoundBytes = 3 * StripeWords * sizeof(ulong);

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Keva.Journal.Storage;
 
 /// <summary>Measures how long a durable write takes in a directory.</summary>
-public static class SyncProbe
+internal static class SyncProbe
 {
     private const int Bytes = 4096;
     private const int MaxWrites = 8;

@@ -18,7 +18,7 @@ namespace Keva.Journal.Storage;
 /// Layout, little endian: 16 bytes of header, then for each group
 /// <code>group : uint32 | CRC-32C of group and sequence : uint32 | sequence : int64</code>
 /// </summary>
-public sealed class TailFile : IDisposable
+internal sealed class TailFile : IDisposable
 {
     private const int SlotSize = 16;
 

@@ -1,8 +1,7 @@
 namespace Keva.Node.Hosting;
 
 /// <summary>The version of this program, for people to read. It includes the Git commit.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class NodeVersion
+internal static partial class NodeVersion
 {
     public static readonly string Text = OfBuild;
 }

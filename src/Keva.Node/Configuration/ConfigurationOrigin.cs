@@ -3,8 +3,7 @@ using Keva.Node.Base.Text;
 namespace Keva.Node.Configuration;
 
 /// <summary>The kinds of sources that a setting can come from. Later kinds override earlier ones.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum OriginKind
+internal enum OriginKind
 {
     /// <summary>The built-in <c>hocon/reference.conf</c>.</summary>
     Reference,
@@ -25,8 +24,7 @@ public enum OriginKind
 /// <summary>Where a value came from.</summary>
 /// <param name="Kind">The kind of source.</param>
 /// <param name="Description"><c>file:line</c>, the name of the variable, or the option. Error messages begin with this text.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigurationOrigin(OriginKind Kind, string Description)
+internal sealed record ConfigurationOrigin(OriginKind Kind, string Description)
 {
     public override string ToString() => Description;
 }
@@ -34,8 +32,7 @@ public sealed record ConfigurationOrigin(OriginKind Kind, string Description)
 /// <summary>A mistake in the configuration that prevents the node from starting.</summary>
 /// <param name="origin">Where the mistake is.</param>
 /// <param name="message">What is wrong and what to do. Line breaks are replaced, so that the message is one line.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ConfigurationProblem(ConfigurationOrigin origin, string message)
+internal sealed class ConfigurationProblem(ConfigurationOrigin origin, string message)
 {
     public ConfigurationOrigin Origin { get; } = origin;
 

@@ -5,8 +5,7 @@ namespace Keva.Node.Configuration;
 /// <summary>
 /// A configuration file that cannot be read. The message is one line: <c>file:line: what is wrong and what to do</c>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ConfigurationSyntaxException : FormatException
+internal sealed class ConfigurationSyntaxException : FormatException
 {
     public ConfigurationSyntaxException(SourcePosition position, string problem, Exception? inner = null)
         : base($"{position}: {OneLine.Format(problem)}", inner)

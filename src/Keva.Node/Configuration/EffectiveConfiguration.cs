@@ -6,12 +6,10 @@ namespace Keva.Node.Configuration;
 /// <param name="Path">For example <c>raft.election-timeout</c>.</param>
 /// <param name="Value">The value as the user wrote it.</param>
 /// <param name="Origin">Where the value came from.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EffectiveValue(string Path, string Value, ConfigurationOrigin Origin);
+internal sealed record EffectiveValue(string Path, string Value, ConfigurationOrigin Origin);
 
 /// <summary>The values that apply after merging defaults, files, environment variables and options, ordered by path.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EffectiveConfiguration(ImmutableArray<EffectiveValue> Values)
+internal sealed record EffectiveConfiguration(ImmutableArray<EffectiveValue> Values)
 {
     public static readonly EffectiveConfiguration Empty = new([]);
 }

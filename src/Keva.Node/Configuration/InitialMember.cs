@@ -4,5 +4,4 @@ namespace Keva.Node.Configuration;
 /// <param name="Name">The name of the node.</param>
 /// <param name="PeerEndpoint">The address for other nodes.</param>
 /// <param name="HttpEndpoint">The address for users.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InitialMember(string Name, HostAndPort PeerEndpoint, HostAndPort HttpEndpoint);
+internal sealed record InitialMember(string Name, HostAndPort PeerEndpoint, HostAndPort HttpEndpoint);

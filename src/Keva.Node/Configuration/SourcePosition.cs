@@ -6,8 +6,7 @@ namespace Keva.Node.Configuration;
 /// <param name="File">The path of the file as the user wrote it.</param>
 /// <param name="Line">The line, counted from 1.</param>
 /// <param name="Column">The column in Unicode characters, counted from 1.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SourcePosition(string File, int Line, int Column)
+internal readonly record struct SourcePosition(string File, int Line, int Column)
 {
     /// <summary>The position as <c>file:line</c>, as in compiler messages.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{File}:{Line}");

@@ -3,8 +3,7 @@ using Keva.Raft;
 namespace Keva.Node.Gateway.Events;
 
 /// <summary>The kinds of events in the cluster, as one node sees them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ClusterEventKind
+internal enum ClusterEventKind
 {
     /// <summary>This node learnt who the members are, because it started or was admitted to the cluster.</summary>
     MembersKnown,
@@ -49,8 +48,7 @@ public enum ClusterEventKind
 /// <param name="Member">The name of the member that the event is about; null if the event is not about a member.</param>
 /// <param name="Term">This node's Raft term at the time of the event.</param>
 /// <param name="Sentence">A description for people, on one line.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterChange(ClusterEventKind Kind, string? Member, Term Term, string Sentence);
+internal sealed record ClusterChange(ClusterEventKind Kind, string? Member, Term Term, string Sentence);
 
 /// <summary>An event with its number and time, as a node recorded it.</summary>
 /// <param name="Id">
@@ -59,5 +57,4 @@ public sealed record ClusterChange(ClusterEventKind Kind, string? Member, Term T
 /// </param>
 /// <param name="Time">When the node recorded the event, by the node's wall clock.</param>
 /// <param name="Change">The event.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterEvent(long Id, DateTimeOffset Time, ClusterChange Change);
+internal sealed record ClusterEvent(long Id, DateTimeOffset Time, ClusterChange Change);

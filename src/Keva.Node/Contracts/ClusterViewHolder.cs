@@ -6,8 +6,7 @@ using Keva.Raft.Messages;
 namespace Keva.Node.Gateway;
 
 /// <summary>The latest view of the cluster, readable from any thread. Only the gateway actor writes it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterViewHolder(ClusterView initial)
+internal sealed class ClusterViewHolder(ClusterView initial)
 {
     private volatile ViewPublished latest = new(initial, null);
     private volatile bool wasReady;

@@ -6,8 +6,7 @@ namespace Keva.Node.Clustering;
 /// <summary>
 /// Access to Akka.Cluster. All methods return at once. Their effects show up later in the member lists that <see cref="Watch"/> reports.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IActorCluster
+internal interface IActorCluster
 {
     /// <summary>Identifies this node's current run: the life of its process from start to stop. Each restart begins another run.</summary>
     NodeRun Self { get; }
@@ -56,8 +55,7 @@ public enum ActorSystemStatus
 }
 
 /// <summary>A member of the Akka cluster.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ActorClusterMember(NodeRun Run, ActorSystemStatus Status);
+internal readonly record struct ActorClusterMember(NodeRun Run, ActorSystemStatus Status);
 
 /// <summary>The Akka cluster as a node sees it.</summary>
 /// <param name="Self">This node's current run: the life of its process from start to stop.</param>
@@ -66,5 +64,4 @@ public readonly record struct ActorClusterMember(NodeRun Run, ActorSystemStatus 
 /// </param>
 /// <param name="HasApplication">See <see cref="IActorCluster.HasApplication"/>.</param>
 /// <param name="Members">All members of the Akka cluster, the oldest first; empty if this node is in no Akka cluster.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ActorClusterView(NodeRun Self, NodeRun Seed, bool HasApplication, IReadOnlyList<ActorClusterMember> Members);
+internal sealed record ActorClusterView(NodeRun Self, NodeRun Seed, bool HasApplication, IReadOnlyList<ActorClusterMember> Members);

@@ -3,8 +3,7 @@ using System.Threading.Channels;
 namespace Keva.Node.Gateway.Events;
 
 /// <summary>The events of the cluster, as this node sees them. Works without a leader. Can be called from any thread.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IClusterEvents
+internal interface IClusterEvents
 {
     /// <summary>Subscribes to events. The subscriber misses no event that happens after the task has completed.</summary>
     /// <param name="since">The id of the last event that the caller knows; null to get only new events.</param>
@@ -17,8 +16,7 @@ public interface IClusterEvents
 /// <param name="missed">The events after the id that the subscriber gave as <c>since</c>.</param>
 /// <param name="events">New events. Completed when the node stops, or when the reader is too slow.</param>
 /// <param name="stop">Ends the subscription.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterEventWatch(MissedEvents missed, ChannelReader<ClusterEvent> events, Action stop) : IDisposable
+internal sealed class ClusterEventWatch(MissedEvents missed, ChannelReader<ClusterEvent> events, Action stop) : IDisposable
 {
     public MissedEvents Missed => missed;
 
@@ -30,8 +28,7 @@ public sealed class ClusterEventWatch(MissedEvents missed, ChannelReader<Cluster
 /// <summary>The events that a new or returning subscriber has missed.</summary>
 /// <param name="Events">The events, in order.</param>
 /// <param name="AreSomeLost">Whether the subscriber has also missed older events that the node no longer keeps.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MissedEvents(IReadOnlyList<ClusterEvent> Events, bool AreSomeLost)
+internal sealed record MissedEvents(IReadOnlyList<ClusterEvent> Events, bool AreSomeLost)
 {
     /// <summary>For a subscriber that wants only new events: the id of the node's latest event, or 0 if there is none.</summary>
     internal long LatestId { get; init; }

@@ -57,7 +57,6 @@ public interface IGossipService
 }
 
 /// <summary>The gossip layer cannot serve a request. The message gives the reason.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GossipException(string message) : Exception(message)
 {
     /// <summary>Whether the request itself is wrong, so that repeating it is useless.</summary>

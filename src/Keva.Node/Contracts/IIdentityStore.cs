@@ -3,8 +3,7 @@ using Keva.Journal.Directories;
 namespace Keva.Node.Hosting;
 
 /// <summary>Stores a node's identity.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IIdentityStore
+internal interface IIdentityStore
 {
     NodeIdentity Current { get; }
 

@@ -8,8 +8,7 @@ namespace Keva.Node.Hosting;
 /// Observes a running node without changing it. Each method is called by the actor that owns the object passed to the method. The observer
 /// may read that object only while running inside one of that actor's message handlers. An implementation must not throw.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface INodeObserver
+internal interface INodeObserver
 {
     /// <summary>The consensus actor has started, and uses this driver.</summary>
     void OnConsensusStarted(RaftDriver driver);

@@ -7,8 +7,7 @@ namespace Keva.Node.Consensus;
 /// </summary>
 /// <param name="Told">The leader's time when this node heard it, in milliseconds since 1970.</param>
 /// <param name="At">When this node heard it, in monotonic time.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LogTime(long Told, TimeSpan At)
+internal readonly record struct LogTime(long Told, TimeSpan At)
 {
     /// <summary>A clock that differs this much from the leader's time is wrong. A time service keeps clocks much closer together.</summary>
     internal static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(5);

@@ -1,5 +1,4 @@
 namespace Keva.Node.Consensus;
 
 /// <summary>The addresses of a member, each as <c>host:port</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MemberAddresses(string PeerAddress, string HttpAddress);
+internal sealed record MemberAddresses(string PeerAddress, string HttpAddress);

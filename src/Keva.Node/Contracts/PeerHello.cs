@@ -13,8 +13,7 @@ namespace Keva.Node.Remoting;
 /// that they never wait behind those large messages. Akka's messages between actor systems use a third connection, so that an application
 /// cannot delay Raft's messages.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PeerLane : byte
+internal enum PeerLane : byte
 {
     Control = 0,
     Bulk = 1,
@@ -24,8 +23,7 @@ public enum PeerLane : byte
 }
 
 /// <summary>Identifies a cluster. It never changes. Zero means that the node belongs to no cluster yet.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ClusterId(ulong Value)
+internal readonly record struct ClusterId(ulong Value)
 {
     public static readonly ClusterId None = new(0);
 
@@ -40,8 +38,7 @@ public readonly record struct ClusterId(ulong Value)
 /// each may have seen different nodes so far, and so may choose different founders. If two nodes have different sets of founders, neither
 /// may count the other as a founder.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FounderSet(ulong Value)
+internal readonly record struct FounderSet(ulong Value)
 {
     /// <summary>The founders are listed in the node's settings. The operator must give all nodes the same list.</summary>
     public static readonly FounderSet Listed = new(0);
@@ -73,8 +70,7 @@ public readonly record struct FounderSet(ulong Value)
 /// flag.
 /// </summary>
 [Flags]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum NodeAbilities : ulong
+internal enum NodeAbilities : ulong
 {
     None = 0,
 
@@ -101,8 +97,7 @@ public enum NodeAbilities : ulong
 /// <param name="FirstConfiguration">
 /// The Raft configuration with which the cluster was formed; null if the node does not know that configuration.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerHello(
+internal sealed record PeerHello(
     string ClusterName,
     ClusterId Cluster,
     NodeId Node,

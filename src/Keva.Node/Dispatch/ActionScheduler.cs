@@ -6,8 +6,7 @@ using Akka.Event;
 namespace Keva.Node.Dispatch;
 
 /// <summary>An Akka scheduler that turns each scheduled message or callback into an <see cref="Action"/> for a subclass to run.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class ActionScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), IDateTimeOffsetNowTimeProvider
+internal abstract class ActionScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), IDateTimeOffsetNowTimeProvider
 {
     public override TimeSpan HighResMonotonicClock => MonotonicClock;
 

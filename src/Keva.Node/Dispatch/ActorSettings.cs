@@ -3,8 +3,7 @@ using Keva.Node.Configuration.Layers;
 namespace Keva.Node.Dispatch;
 
 /// <summary><c>actors</c>: the actor runtime.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ActorSettings
+internal sealed record ActorSettings
 {
     /// <summary>How many messages an actor handles before it gives the thread to another actor. 1 to 10,000.</summary>
     public required int Throughput { get; init; }

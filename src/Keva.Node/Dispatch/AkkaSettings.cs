@@ -7,8 +7,7 @@ namespace Keva.Node.Dispatch;
 
 /// <summary><c>akka</c>: settings that are passed on to Akka.NET. Only Akka.NET can check them.</summary>
 /// <param name="Hocon">A line for each setting, such as <c>akka.loglevel = "INFO"</c>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AkkaSettings(string Hocon)
+internal sealed record AkkaSettings(string Hocon)
 {
     /// <summary>
     /// The settings that users have given, with the place where each one is set. The defaults of Keva are not among them.

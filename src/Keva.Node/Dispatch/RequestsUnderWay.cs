@@ -5,8 +5,7 @@ namespace Keva.Node.Gateway.Http;
 /// request, because waking another thread takes longer than running a stage. If there are many, each stage handles a batch of requests, and
 /// the stages run in parallel on different threads.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RequestsUnderWay
+internal sealed class RequestsUnderWay
 {
     private const int LowLoadLimit = 4;
 

@@ -8,8 +8,7 @@ namespace Keva.Node.Dispatch;
 /// A scheduler that sleeps until an action is due. The setting <c>akka.scheduler.implementation</c> makes Akka use it. Akka's own scheduler
 /// wakes up a hundred times a second, which would account for most of an idle node's CPU time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SleepingScheduler : ActionScheduler, IDisposable
+internal sealed class SleepingScheduler : ActionScheduler, IDisposable
 {
     // Actions with an interval of a second or more are all aligned to whole seconds, so that an idle node wakes up once for all of them.
     private static readonly TimeSpan Alignment = TimeSpan.FromSeconds(1);

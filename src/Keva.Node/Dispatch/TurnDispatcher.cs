@@ -7,8 +7,7 @@ using Akka.Dispatch.MessageQueues;
 namespace Keva.Node.Dispatch;
 
 /// <summary>Creates the dispatcher. Akka creates this class because <c>akka.actor.default-dispatcher.type</c> names it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TurnDispatcherConfigurator : MessageDispatcherConfigurator
+internal sealed class TurnDispatcherConfigurator : MessageDispatcherConfigurator
 {
     private readonly TurnDispatcher dispatcher;
 
@@ -56,8 +55,7 @@ internal sealed class TurnDispatcher : MessageDispatcher
 /// <summary>
 /// Creates the actors' message queues. Akka creates this class because <c>akka.actor.default-dispatcher.mailbox-type</c> names it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TurnMailbox(Settings settings, Config config)
+internal sealed class TurnMailbox(Settings settings, Config config)
     : MailboxType(settings, config), IProducesMessageQueue<UnboundedMessageQueue>
 {
     public override IMessageQueue Create(IActorRef owner, ActorSystem system) => new TurnQueue();

@@ -24,8 +24,7 @@ namespace Keva.Node.Hosting;
 /// <param name="Logger">Receives the node's log lines.</param>
 /// <param name="Observer">Inspects the state of the node, for example in the simulator; may be null.</param>
 /// <param name="Statistics">Receives the statistics of the actors; may be null.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodePorts(
+internal sealed record NodePorts(
     JournalPlugin Journal,
     ICheckpointStore Checkpoints,
     IPeerNetwork Network,

@@ -16,10 +16,10 @@ namespace Keva.Raft.Driver;
 /// <param name="Entries">
 /// The entries to append. Any existing entries at or after the index of the first new entry are removed.
 /// </param>
-public sealed record JournalWrite(GroupId Group, long Sequence, HardState? HardState, LogReset? Reset, EntryBatch? Entries);
+internal sealed record JournalWrite(GroupId Group, long Sequence, HardState? HardState, LogReset? Reset, EntryBatch? Entries);
 
 /// <summary>Empties the log. The next entry will directly follow <paramref name="Snapshot"/>.</summary>
-public sealed record LogReset(EntryId Snapshot, ClusterConfiguration Configuration)
+internal sealed record LogReset(EntryId Snapshot, ClusterConfiguration Configuration)
 {
     /// <summary>
     /// Deletes the log of a server that was removed from the group. The server remembers the id of the log's last entry, and votes only for
@@ -35,7 +35,7 @@ public sealed record LogReset(EntryId Snapshot, ClusterConfiguration Configurati
 /// </param>
 /// <param name="StartConfiguration">The Raft configuration at <paramref name="Start"/>; null in a new journal.</param>
 /// <param name="Entries">All entries after <paramref name="Start"/>, in order.</param>
-public sealed record RecoveredLog(
+internal sealed record RecoveredLog(
     HardState HardState,
     EntryId Start,
     ClusterConfiguration? StartConfiguration,

@@ -9,7 +9,7 @@ namespace Keva.Raft.Driver;
 /// The driver's interfaces to the outside world. No method waits for a result. Instead, the driver's owner passes each result to the
 /// driver. The documentation of each port method names the driver method that the owner must call with the result.
 /// </summary>
-public sealed record RaftPorts(
+internal sealed record RaftPorts(
     IJournalPort Journal,
     IPeerPort Peers,
     IStateMachinePort StateMachine,
@@ -17,7 +17,7 @@ public sealed record RaftPorts(
     IClientPort Clients,
     IMembershipPort? Membership = null);
 
-public interface IJournalPort
+internal interface IJournalPort
 {
     /// <summary>
     /// Makes the write durable after all earlier ones. Then call <see cref="RaftDriver.OnPersisted"/>. If the disk has
@@ -33,13 +33,13 @@ public interface IJournalPort
     void Trim(GroupId group, EntryId through, ClusterConfiguration configuration);
 }
 
-public interface IPeerPort
+internal interface IPeerPort
 {
     /// <summary>Sends the message if possible. A message may be lost, but must never arrive twice.</summary>
     void Send(NodeId to, GroupId group, RaftMessage message);
 }
 
-public interface IStateMachinePort
+internal interface IStateMachinePort
 {
     /// <summary>
     /// Applies entries to the state machine. They directly follow the entries of the previous call. Then call
@@ -49,7 +49,7 @@ public interface IStateMachinePort
 }
 
 /// <summary>Reads and writes snapshots, which are made from checkpoints. The driver decides which chunk is sent to which server.</summary>
-public interface ISnapshotPort
+internal interface ISnapshotPort
 {
     /// <summary>
     /// Opens a consistent view of the state for <paramref name="peer"/>, and closes any earlier view for the same peer. Then call
@@ -82,7 +82,7 @@ public interface ISnapshotPort
     void Install(SnapshotDescription snapshot);
 }
 
-public interface IClientPort
+internal interface IClientPort
 {
     /// <summary>
     /// Reports that a leader has confirmed a read. Once the state machine has applied the log up to the read index, this server may answer
@@ -109,7 +109,7 @@ public interface IClientPort
 }
 
 /// <summary>Describes a snapshot: the last entry that it contains, and the configuration at that entry.</summary>
-public sealed record SnapshotDescription(EntryId LastEntry, ClusterConfiguration Configuration)
+internal sealed record SnapshotDescription(EntryId LastEntry, ClusterConfiguration Configuration)
 {
     /// <summary>For a received snapshot: the terms of its history, as far as the leader has named them.</summary>
     internal TermHistory Terms { get; init; } = TermHistory.Empty;
@@ -119,10 +119,10 @@ public sealed record SnapshotDescription(EntryId LastEntry, ClusterConfiguration
 }
 
 /// <summary>The leader of a term, as far as this server knows; <see cref="NodeId.None"/> if it does not know one.</summary>
-public readonly record struct Leadership(Term Term, NodeId Leader);
+internal readonly record struct Leadership(Term Term, NodeId Leader);
 
 /// <summary>Receives reports about changes of the Raft configuration.</summary>
-public interface IMembershipPort
+internal interface IMembershipPort
 {
     /// <summary>
     /// A new Raft configuration has taken effect, or the current one was committed. Also called when the driver starts. A configuration

@@ -11,7 +11,7 @@ namespace Keva.Raft.Driver;
 /// <see cref="Flush"/>. So all inputs between two flushes together result in one write, one message per server, and one batch of entries to
 /// apply. No method blocks. The result of each operation is passed to the driver later, as another input.
 /// </summary>
-public sealed class RaftDriver
+internal sealed class RaftDriver
 {
     // If a full disk completes no write for this many election timeouts, its reserve counts as used up.
     private const int TimeoutsForReserve = 8;

@@ -10,13 +10,13 @@ namespace Keva.Raft.Driver;
 /// <param name="Reset">
 /// If the checkpoint is ahead of the journal, the log reset that must be the journal's first write. Otherwise null.
 /// </param>
-public sealed record RecoveredServer(HardState HardState, RaftLog Log, ClusterConfiguration Configuration, LogReset? Reset);
+internal sealed record RecoveredServer(HardState HardState, RaftLog Log, ClusterConfiguration Configuration, LogReset? Reset);
 
 /// <summary>Thrown if the journal and the checkpoint do not belong together. The exception's message says why.</summary>
-public sealed class RecoveryException(string message) : Exception(message);
+internal sealed class RecoveryException(string message) : Exception(message);
 
 /// <summary>Combines the contents of the journal and of the checkpoint when a server starts.</summary>
-public static class Recovery
+internal static class Recovery
 {
     /// <summary>The log of a running server, as the journal would return it once all writes are durable.</summary>
     internal static RecoveredLog LogOf(RaftCore core)

@@ -4,7 +4,7 @@ namespace Keva.Raft.Log;
 /// Entries with consecutive indexes, in the form in which they are stored and sent. They are encoded at most once,
 /// however many servers and journals receive them. A batch never changes.
 /// </summary>
-public sealed class EntryBatch
+internal sealed class EntryBatch
 {
     public static readonly EntryBatch Empty = new([]);
 

@@ -9,7 +9,7 @@ namespace Keva.Raft.Log;
 /// </code>
 /// The encoding has no version and no checksum, because the enclosing journal row or message frame has both.
 /// </summary>
-public static class EntryBatchCodec
+internal static class EntryBatchCodec
 {
     public const int HeaderSize = 12;
     public const int EntryOverhead = 13;

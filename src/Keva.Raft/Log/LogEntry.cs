@@ -1,7 +1,7 @@
 namespace Keva.Raft.Log;
 
 /// <summary>The purpose of an entry.</summary>
-public enum EntryKind : byte
+internal enum EntryKind : byte
 {
     /// <summary>
     /// Does nothing. A new leader commits such an entry in order to commit all earlier entries, too (§3.6.2, §6.4). The payload is the
@@ -17,7 +17,7 @@ public enum EntryKind : byte
 }
 
 /// <summary>An entry of the replicated log. The payload must not be modified after the entry has been created.</summary>
-public readonly record struct LogEntry(LogIndex Index, Term Term, EntryKind Kind, ReadOnlyMemory<byte> Payload)
+internal readonly record struct LogEntry(LogIndex Index, Term Term, EntryKind Kind, ReadOnlyMemory<byte> Payload)
 {
     public EntryId Id => new(Index, Term);
 

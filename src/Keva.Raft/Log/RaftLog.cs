@@ -11,7 +11,7 @@ namespace Keva.Raft.Log;
 /// change.
 /// </para>
 /// </summary>
-public sealed class RaftLog
+internal sealed class RaftLog
 {
     // The log remembers this many recent batches, so that it can send them without encoding their entries again. That is enough for
     // followers that keep up with the leader. For a follower that lags further behind, the log builds a new batch.

@@ -5,7 +5,7 @@ namespace Keva.Raft.Membership;
 /// <summary>One run of a node's process. After a restart, the node is still the same member, but its process counts as a new run.</summary>
 /// <param name="Node">The node.</param>
 /// <param name="Number">A number that the process chose at random when it started.</param>
-public readonly record struct NodeRun(NodeId Node, int Number)
+internal readonly record struct NodeRun(NodeId Node, int Number)
 {
     public static readonly NodeRun None;
 
@@ -24,7 +24,7 @@ public readonly record struct NodeRun(NodeId Node, int Number)
 /// <param name="Downed">
 /// The runs that have been removed from the Akka cluster, sorted by node id. For each node, only the latest removed run is listed.
 /// </param>
-public sealed record ActorCluster(NodeRun Seed, ImmutableArray<NodeRun> Downed)
+internal sealed record ActorCluster(NodeRun Seed, ImmutableArray<NodeRun> Downed)
 {
     public static readonly ActorCluster None = new(NodeRun.None, []);
 

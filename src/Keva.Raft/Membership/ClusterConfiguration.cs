@@ -6,13 +6,13 @@ namespace Keva.Raft.Membership;
 /// A member in the configuration. The addresses have the form <c>host:port</c>. They are only the last known addresses; a member is
 /// identified by its id.
 /// </summary>
-public sealed record RaftMember(NodeId Id, string Name, string PeerAddress, string HttpAddress);
+internal sealed record RaftMember(NodeId Id, string Name, string PeerAddress, string HttpAddress);
 
 /// <summary>
 /// Says which members vote and which ones are non-voting learners (dissertation chapter 4). During joint consensus (§4.3),
 /// <see cref="OutgoingVoters"/> contains the voters of the old configuration. A configuration is immutable. Its members are sorted by id.
 /// </summary>
-public sealed class ClusterConfiguration : IEquatable<ClusterConfiguration>
+internal sealed class ClusterConfiguration : IEquatable<ClusterConfiguration>
 {
     /// <summary>
     /// The oldest format version of the commands in the log. A new cluster uses this version unless all founding nodes can read a later

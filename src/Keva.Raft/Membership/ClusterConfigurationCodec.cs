@@ -18,7 +18,7 @@ namespace Keva.Raft.Membership;
 /// Members and runs are in the order of their ids, so that equal configurations have equal bytes.
 /// A string is <c>length : uint16 | UTF-8</c>. Roles are bits: 1 voter, 2 outgoing voter, 4 learner.
 /// </summary>
-public static class ClusterConfigurationCodec
+internal static class ClusterConfigurationCodec
 {
     private const byte WithoutActors = 1;
     private const byte WithActors = 2;

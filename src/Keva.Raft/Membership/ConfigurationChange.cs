@@ -12,7 +12,7 @@ namespace Keva.Raft.Membership;
 /// <param name="Actors">
 /// The new record of the Akka cluster's founder and removed processes; null for no change. Followers cannot request this change.
 /// </param>
-public sealed record ConfigurationChange(
+internal sealed record ConfigurationChange(
     ImmutableArray<RaftMember> Put, ImmutableArray<NodeId> Promote, ImmutableArray<NodeId> Remove, ActorCluster? Actors = null)
 {
     /// <summary>
@@ -108,7 +108,7 @@ public sealed record ConfigurationChange(
 }
 
 /// <summary>Why a change of the configuration was refused.</summary>
-public enum ConfigurationRefusal
+internal enum ConfigurationRefusal
 {
     /// <summary>The change was not refused. It has begun.</summary>
     None = 0,

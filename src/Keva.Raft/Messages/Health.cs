@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Keva.Raft.Messages;
 
 /// <summary>Whether a server's journal accepts writes.</summary>
-public enum JournalCondition : byte
+internal enum JournalCondition : byte
 {
     TakesWrites = 1,
 
@@ -24,7 +24,7 @@ public enum JournalCondition : byte
 /// </param>
 /// <param name="Journal">Whether the sender's journal accepts writes.</param>
 /// <param name="OutOfReach">The members to which the sender has no connection, ascending.</param>
-public sealed record ConditionReport(Term Term, JournalCondition Journal, ImmutableArray<NodeId> OutOfReach) : RaftMessage(Term)
+internal sealed record ConditionReport(Term Term, JournalCondition Journal, ImmutableArray<NodeId> OutOfReach) : RaftMessage(Term)
 {
     /// <summary>The sender's capacity; null if the sender only asks whether it is still a member.</summary>
     internal NodeCapacity? Capacity { get; init; }
@@ -55,7 +55,7 @@ public sealed record ConditionReport(Term Term, JournalCondition Journal, Immuta
 }
 
 /// <summary>The health of a member.</summary>
-public enum MemberStanding : byte
+internal enum MemberStanding : byte
 {
     /// <summary>The member's health could not be determined.</summary>
     Unknown = 0,
@@ -78,7 +78,7 @@ public enum MemberStanding : byte
 
 /// <summary>The configurations in which a member votes.</summary>
 [Flags]
-public enum VotingPart : byte
+internal enum VotingPart : byte
 {
     /// <summary>The member is a learner.</summary>
     None = 0,
@@ -90,10 +90,10 @@ public enum VotingPart : byte
 }
 
 /// <summary>The health of one member, as the leader evaluates it.</summary>
-public readonly record struct MemberReport(NodeId Member, VotingPart Part, MemberStanding Standing);
+internal readonly record struct MemberReport(NodeId Member, VotingPart Part, MemberStanding Standing);
 
 /// <summary>Two members that cannot reach each other. The lower id comes first.</summary>
-public readonly record struct BrokenLink(NodeId One, NodeId Other)
+internal readonly record struct BrokenLink(NodeId One, NodeId Other)
 {
     public static BrokenLink Between(NodeId one, NodeId other) => one.CompareTo(other) < 0 ? new(one, other) : new(other, one);
 
@@ -107,7 +107,7 @@ public readonly record struct BrokenLink(NodeId One, NodeId Other)
 /// <param name="Term">The leader's term.</param>
 /// <param name="Members">All members, ascending.</param>
 /// <param name="BrokenLinks">The pairs of members that cannot reach each other, ascending.</param>
-public sealed record HealthReport(Term Term, ImmutableArray<MemberReport> Members, ImmutableArray<BrokenLink> BrokenLinks)
+internal sealed record HealthReport(Term Term, ImmutableArray<MemberReport> Members, ImmutableArray<BrokenLink> BrokenLinks)
     : RaftMessage(Term)
 {
     /// <summary>The timestamp that the leader writes into new commands, in milliseconds since 1970.</summary>

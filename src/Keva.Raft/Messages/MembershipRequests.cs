@@ -9,7 +9,7 @@ namespace Keva.Raft.Messages;
 /// <param name="Term">The sender's term.</param>
 /// <param name="RequestId">A number that the sender has chosen. The answer repeats this number.</param>
 /// <param name="Change">The requested change.</param>
-public sealed record ForwardChange(Term Term, long RequestId, ConfigurationChange Change) : RaftMessage(Term);
+internal sealed record ForwardChange(Term Term, long RequestId, ConfigurationChange Change) : RaftMessage(Term);
 
 /// <summary>
 /// The answer to a <see cref="ForwardChange"/>. It says whether the change has begun. The requesting server usually sees in its own log
@@ -21,7 +21,7 @@ public sealed record ForwardChange(Term Term, long RequestId, ConfigurationChang
 /// <param name="Refusal">Why the change has not begun; <see cref="ConfigurationRefusal.None"/> if it has.</param>
 /// <param name="Problem">An error message if the refusal is <see cref="ConfigurationRefusal.Invalid"/>; otherwise empty.</param>
 /// <param name="IsComplete">Whether the committed configuration contains the change.</param>
-public sealed record ForwardChangeAnswer(Term Term, long RequestId, ConfigurationRefusal Refusal, string Problem, bool IsComplete)
+internal sealed record ForwardChangeAnswer(Term Term, long RequestId, ConfigurationRefusal Refusal, string Problem, bool IsComplete)
     : RaftMessage(Term);
 
 /// <summary>
@@ -29,7 +29,7 @@ public sealed record ForwardChangeAnswer(Term Term, long RequestId, Configuratio
 /// </summary>
 /// <param name="Term">The sender's term.</param>
 /// <param name="Target">The next leader. <see cref="NodeId.None"/> chooses the follower with the most entries.</param>
-public sealed record ForwardTransfer(Term Term, NodeId Target) : RaftMessage(Term);
+internal sealed record ForwardTransfer(Term Term, NodeId Target) : RaftMessage(Term);
 
 /// <summary>
 /// The leader tells a server that the server is no longer a member. The server might not know that, because a removed member gets no more
@@ -37,4 +37,4 @@ public sealed record ForwardTransfer(Term Term, NodeId Target) : RaftMessage(Ter
 /// </summary>
 /// <param name="Term">The leader's term.</param>
 /// <param name="AsOf">The last committed entry. The configuration at that entry does not contain the receiver.</param>
-public sealed record MembershipEnded(Term Term, EntryId AsOf) : RaftMessage(Term);
+internal sealed record MembershipEnded(Term Term, EntryId AsOf) : RaftMessage(Term);

@@ -3,14 +3,14 @@ using Keva.Raft.Log;
 namespace Keva.Raft.Messages;
 
 /// <summary>AppendEntries (§3.5). The entries come directly after the entry <paramref name="Previous"/>.</summary>
-public sealed record AppendEntriesRequest(Term Term, EntryId Previous, EntryBatch Entries, LogIndex CommitIndex)
+internal sealed record AppendEntriesRequest(Term Term, EntryId Previous, EntryBatch Entries, LogIndex CommitIndex)
     : RaftMessage(Term);
 
 /// <summary>
 /// A follower accepts an AppendEntries request. Its log matches the leader's up to <paramref name="MatchIndex"/>, and is durable up to that
 /// index.
 /// </summary>
-public sealed record AppendEntriesAccepted(Term Term, LogIndex MatchIndex) : RaftMessage(Term)
+internal sealed record AppendEntriesAccepted(Term Term, LogIndex MatchIndex) : RaftMessage(Term)
 {
     /// <summary>Whether the follower wants to hear at once when these entries are committed.</summary>
     internal bool AwaitsCommit { get; init; }
@@ -23,7 +23,7 @@ public sealed record AppendEntriesAccepted(Term Term, LogIndex MatchIndex) : Raf
 /// entry. With the hint, the leader can skip a whole term at once (§3.5, fast backtracking). <paramref name="LastIndex"/> is the last index
 /// of the follower's log.
 /// </summary>
-public sealed record AppendEntriesRejected(Term Term, LogIndex RejectedPrevious, EntryId Hint, LogIndex LastIndex)
+internal sealed record AppendEntriesRejected(Term Term, LogIndex RejectedPrevious, EntryId Hint, LogIndex LastIndex)
     : RaftMessage(Term);
 
 /// <summary>
@@ -32,7 +32,7 @@ public sealed record AppendEntriesRejected(Term Term, LogIndex RejectedPrevious,
 /// above the last entry that the receiver is known to have. The message needs no answer. If the receiver already knows this commit index,
 /// the message only shows that the leader is alive.
 /// </summary>
-public sealed record CommitNotice(Term Term, LogIndex CommitIndex) : RaftMessage(Term);
+internal sealed record CommitNotice(Term Term, LogIndex CommitIndex) : RaftMessage(Term);
 
 /// <summary>
 /// Prevents followers from campaigning, and tells them the commit index. The answer repeats <paramref name="Round"/>, the number
@@ -40,7 +40,7 @@ public sealed record CommitNotice(Term Term, LogIndex CommitIndex) : RaftMessage
 /// and is never queued behind messages with entries. With <paramref name="StateHash"/>, the receiver can detect that its state differs from
 /// the leader's.
 /// </summary>
-public sealed record HeartbeatRequest(Term Term, LogIndex CommitIndex, long Round, StateHashMark StateHash)
+internal sealed record HeartbeatRequest(Term Term, LogIndex CommitIndex, long Round, StateHashMark StateHash)
     : RaftMessage(Term)
 {
     /// <summary>The sender's <see cref="RevisionReading"/>; 0 for none.</summary>
@@ -53,7 +53,7 @@ public sealed record HeartbeatRequest(Term Term, LogIndex CommitIndex, long Roun
 /// <paramref name="LeaseTime"/>. This period starts when the leader began this round of heartbeats (§6.4.1). Its length depends on the
 /// sender's election timeout, so it may differ between servers.
 /// </summary>
-public sealed record HeartbeatResponse(
+internal sealed record HeartbeatResponse(
     Term Term, long Round, LogIndex AppliedIndex, StateHashMark StateHash, bool CanPersist, TimeSpan LeaseTime)
     : RaftMessage(Term)
 {
@@ -65,7 +65,7 @@ public sealed record HeartbeatResponse(
 /// The hash of the state machine directly after it has applied the entry at <paramref name="Index"/>. All servers
 /// compute these hashes at the same indexes, so that they can compare them. Index zero means that there is no hash yet.
 /// </summary>
-public readonly record struct StateHashMark(LogIndex Index, UInt128 Hash)
+internal readonly record struct StateHashMark(LogIndex Index, UInt128 Hash)
 {
     public static readonly StateHashMark None = new(LogIndex.Zero, 0);
 }

@@ -6,7 +6,7 @@ namespace Keva.Raft.Messages;
 /// One chunk of a snapshot (§5, figure 5.3). <paramref name="Snapshot"/> is the last entry that the snapshot contains,
 /// and <paramref name="Configuration"/> is the configuration at that entry. Chunks are numbered from zero.
 /// </summary>
-public sealed record InstallSnapshotRequest(
+internal sealed record InstallSnapshotRequest(
     Term Term,
     EntryId Snapshot,
     ClusterConfiguration Configuration,
@@ -18,7 +18,7 @@ public sealed record InstallSnapshotRequest(
 /// The follower has stored all chunks before <paramref name="NextChunk"/>. The leader continues with that chunk, even after a lost
 /// connection. If <paramref name="Installed"/> is true, the whole snapshot is installed and durable.
 /// </summary>
-public sealed record InstallSnapshotResponse(Term Term, EntryId Snapshot, long NextChunk, bool Installed)
+internal sealed record InstallSnapshotResponse(Term Term, EntryId Snapshot, long NextChunk, bool Installed)
     : RaftMessage(Term)
 {
     /// <summary>How many bytes of further chunks may be under way. With zero, the leader sends one chunk at a time.</summary>

@@ -1,7 +1,7 @@
 namespace Keva.Raft.Progress;
 
 /// <summary>How a leader sends entries to a follower.</summary>
-public enum ReplicationState
+internal enum ReplicationState
 {
     /// <summary>The leader does not know yet where the logs match. It sends one message at a time.</summary>
     Probe,

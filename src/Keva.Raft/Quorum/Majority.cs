@@ -4,7 +4,7 @@ using Keva.Raft.Membership;
 namespace Keva.Raft.Quorum;
 
 /// <summary>The state of an election.</summary>
-public enum VoteResult
+internal enum VoteResult
 {
     Pending,
     Won,
@@ -15,7 +15,7 @@ public enum VoteResult
 /// Counts majorities of a configuration's voters. A joint configuration needs a majority of the old voters and a
 /// majority of the new ones (§4.3). Learners never count.
 /// </summary>
-public static class Majority
+internal static class Majority
 {
     /// <summary>
     /// Each voter has a value, for example its match index. Returns the highest value that a quorum of voters has reached or exceeded.

@@ -3,7 +3,7 @@ using Keva.Raft.Messages;
 namespace Keva.Raft.Roles;
 
 /// <summary>The role of a server in its group (figure 3.3).</summary>
-public enum RoleKind
+internal enum RoleKind
 {
     Follower,
     PreCandidate,

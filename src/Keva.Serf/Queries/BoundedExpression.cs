@@ -7,7 +7,7 @@ namespace Keva.Serf;
 /// Compiles regular expressions from untrusted sources, such as users and other nodes. They run without backtracking, so a match takes time
 /// in proportion to the length of the text. A compiled expression takes little memory.
 /// </summary>
-public static class BoundedExpression
+internal static class BoundedExpression
 {
     /// <summary>The longest expression that is accepted.</summary>
     public const int MostLength = 512;

@@ -30,5 +30,5 @@ public sealed record QueryParameters
 /// <param name="ReplyTo">The address to which answers go.</param>
 /// <param name="RelayFactor">How many other nodes relay a copy of each answer.</param>
 /// <param name="Deadline">When the query closes. Later answers are ignored.</param>
-public sealed record ReceivedQuery(
+internal sealed record ReceivedQuery(
     QueryId Id, string Name, byte[] Payload, string From, IPEndPoint ReplyTo, byte RelayFactor, TimeSpan Deadline);

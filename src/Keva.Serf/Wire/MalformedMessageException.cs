@@ -1,4 +1,4 @@
 namespace Keva.Serf.Wire;
 
 /// <summary>Thrown if bytes from the network violate the protocol. This is the only exception that the decoders throw.</summary>
-public sealed class MalformedMessageException(string message) : Exception(message);
+internal sealed class MalformedMessageException(string message) : Exception(message);

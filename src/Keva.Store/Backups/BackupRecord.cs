@@ -12,7 +12,7 @@ namespace Keva.Store.Backups;
 /// key length : uint32 | value length : uint32 | create : int64 | mod : int64 | version : int64 | expiry : int64 | key | value
 /// </code>
 /// </remarks>
-public readonly ref struct BackupRecord
+internal readonly ref struct BackupRecord
 {
     private const int ValueLengthAt = 4;
     private const int CreateRevisionAt = 8;

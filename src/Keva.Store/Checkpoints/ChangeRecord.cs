@@ -14,7 +14,7 @@ namespace Keva.Store.Checkpoints;
 /// value   kind : byte | the new record, in the form of snapshots; or the key that was removed
 /// </code>
 /// </remarks>
-public static class ChangeRecord
+internal static class ChangeRecord
 {
     private const int RevisionAt = 2;
     private const int PositionAt = RevisionAt + sizeof(long);

@@ -7,7 +7,7 @@ namespace Keva.Store.Checkpoints;
 /// written, the checkpoint may be at any index from <see cref="BaseIndex"/> to that applied index. Each changed key occurs once, and the
 /// keys are sorted. The content never changes, so any thread may read it.
 /// </summary>
-public sealed class CheckpointDelta : IReadOnlyCollection<RecordChange>
+internal sealed class CheckpointDelta : IReadOnlyCollection<RecordChange>
 {
     private readonly KeyValueMap changes;
 

@@ -1,7 +1,7 @@
 namespace Keva.Store.Checkpoints;
 
 /// <summary>A key that changed, with its new record, or without one if it was deleted.</summary>
-public readonly struct RecordChange
+internal readonly struct RecordChange
 {
     private readonly KeyValueRecord entry;
 

@@ -3,7 +3,7 @@ using Keva.Store.Tree;
 namespace Keva.Store.Checkpoints;
 
 /// <summary>Why the records of a checkpoint or a snapshot do not make up the state that the metadata describes.</summary>
-public enum LoadProblem
+internal enum LoadProblem
 {
     None,
 
@@ -28,13 +28,13 @@ public enum LoadProblem
 /// <param name="StateMachine">
 /// The loaded state machine, at the applied index that the metadata gives. None of its records is marked as changed yet.
 /// </param>
-public sealed record LoadResult(LoadProblem Problem, string Detail, StateMachine? StateMachine);
+internal sealed record LoadResult(LoadProblem Problem, string Detail, StateMachine? StateMachine);
 
 /// <summary>
 /// Builds a state machine from the records of a checkpoint or a snapshot, which must arrive in the order of their keys.
 /// The loader accepts the records only if their hash is the one in the metadata. No input makes it throw an exception.
 /// </summary>
-public sealed class StateMachineLoader
+internal sealed class StateMachineLoader
 {
     private readonly StoreMetadata metadata;
     private readonly TreeBuilder tree = new();

@@ -6,7 +6,7 @@ namespace Keva.Store.Checkpoints;
 /// <param name="Revision">The revision of the store.</param>
 /// <param name="RecordCount">How many records there are, including the store's internal records.</param>
 /// <param name="StateHash">The hash of the state. It shows whether the content is complete and undamaged.</param>
-public readonly record struct StoreMetadata(
+internal readonly record struct StoreMetadata(
     long AppliedIndex,
     long AppliedTerm,
     long Revision,

@@ -31,7 +31,7 @@ namespace Keva.Store.Commands;
 /// still be applied after a limit has been lowered. Call <see cref="IsWellFormed"/> before an untrusted payload goes into the log, because
 /// a committed payload that cannot be read stops every node.
 /// </remarks>
-public static class CommandCodec
+internal static class CommandCodec
 {
     private const byte Version = 1;
     private const byte VersionWithFastHash = 2;

@@ -4,7 +4,7 @@ namespace Keva.Store.Commands;
 /// <param name="Origin">Identifies the proposal.</param>
 /// <param name="Kind">Says which method of <see cref="CommandCodec"/> reads the body.</param>
 /// <param name="Body">Points into the payload.</param>
-public readonly record struct CommandEnvelope(ProposalOrigin Origin, CommandKind Kind, ReadOnlyMemory<byte> Body)
+internal readonly record struct CommandEnvelope(ProposalOrigin Origin, CommandKind Kind, ReadOnlyMemory<byte> Body)
 {
     /// <inheritdoc cref="CommandCodec.UseFastHash"/>
     internal bool UsesFastHash { get; init; }

@@ -4,7 +4,7 @@ namespace Keva.Store.Commands;
 /// The kind of a command. The numbers are part of the format of the log. Zero is never used. Each later command version adds a kind of
 /// transaction with the next free number. Those kinds need no name in this enum (<see cref="CommandVersions.TransactionOf"/>).
 /// </summary>
-public enum CommandKind : byte
+internal enum CommandKind : byte
 {
     /// <inheritdoc cref="SetCommand"/>
     Set = 1,

@@ -5,7 +5,7 @@ namespace Keva.Store.Commands;
 /// read. The cluster's Raft configuration contains a version that all members can read, and the leader raises that version after the last
 /// member has been upgraded.
 /// </summary>
-public static class CommandVersions
+internal static class CommandVersions
 {
     /// <summary>The version that every release can read.</summary>
     public const int First = 1;

@@ -1,7 +1,7 @@
 namespace Keva.Store.Commands;
 
 /// <summary>Removes the key. If the key exists, the store's revision increases by 1; otherwise nothing changes.</summary>
-public readonly record struct DeleteCommand(ReadOnlyMemory<byte> Key) : ICommand
+internal readonly record struct DeleteCommand(ReadOnlyMemory<byte> Key) : ICommand
 {
     public CommandKind Kind => CommandKind.Delete;
 

@@ -6,7 +6,7 @@ namespace Keva.Store.Commands;
 /// follow.
 /// </summary>
 /// <param name="Time">The leader's time, in milliseconds since 1970.</param>
-public readonly record struct EndDueCommand(long Time) : ICommand
+internal readonly record struct EndDueCommand(long Time) : ICommand
 {
     public CommandKind Kind => CommandKind.EndDue;
 

@@ -4,7 +4,7 @@ namespace Keva.Store.Commands;
 /// A change of the store that goes through the log. Each command type declares its own kind, size and encoding, so that they are defined in
 /// one place. The log, the gateway and the simulator use these declarations.
 /// </summary>
-public interface ICommand
+internal interface ICommand
 {
     CommandKind Kind { get; }
 

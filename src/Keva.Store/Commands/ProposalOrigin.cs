@@ -5,4 +5,4 @@ namespace Keva.Store.Commands;
 /// <paramref name="Sequence"/> is the number of the proposal in that run. The proposing node uses the origin to recognise its own command
 /// among the applied commands. The origin has no effect on the state.
 /// </summary>
-public readonly record struct ProposalOrigin(ulong Session, ulong Sequence);
+internal readonly record struct ProposalOrigin(ulong Session, ulong Sequence);

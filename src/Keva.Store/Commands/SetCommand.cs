@@ -1,7 +1,7 @@
 namespace Keva.Store.Commands;
 
 /// <summary>Sets the value of the key, whether or not the key exists. Always increases the store's revision by 1.</summary>
-public readonly record struct SetCommand(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value) : ICommand
+internal readonly record struct SetCommand(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value) : ICommand
 {
     public CommandKind Kind => CommandKind.Set;
 

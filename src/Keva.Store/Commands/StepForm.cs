@@ -80,7 +80,7 @@ public enum StepKind : byte
 /// The command version that introduced the step. A new kind of step needs a new version, which no release has used yet
 /// (<see cref="CommandVersions"/>).
 /// </param>
-public sealed record StepForm(StepKind Kind, int Version)
+internal sealed record StepForm(StepKind Kind, int Version)
 {
     /// <summary>All steps, in the order of their numbers.</summary>
     public static ImmutableArray<StepForm> All { get; } =
@@ -123,7 +123,7 @@ public sealed record StepForm(StepKind Kind, int Version)
 }
 
 /// <summary>What the key of a step names.</summary>
-public enum StepTarget
+internal enum StepTarget
 {
     /// <summary>One key, session or queue.</summary>
     Key,
@@ -138,7 +138,7 @@ public enum StepTarget
 /// <summary>
 /// Which parts of a step's resulting record the client gets. The store keeps the same parts for retries (<see cref="KeptAnswers"/>).
 /// </summary>
-public enum StepAnswer
+internal enum StepAnswer
 {
     /// <summary>The record's revision.</summary>
     Revision,

@@ -16,7 +16,7 @@ public sealed record Transaction(ImmutableArray<Condition> If, ImmutableArray<Tr
     /// The oldest command kind that can express this transaction. Using the oldest kind lets members with an older release read as many
     /// transactions as possible.
     /// </summary>
-    public CommandKind Kind
+    internal CommandKind Kind
     {
         get
         {
@@ -123,7 +123,11 @@ public sealed record Transaction(ImmutableArray<Condition> If, ImmutableArray<Tr
     public static Transaction Guarded(Condition condition, TransactionStep step) =>
         new([condition], [step], [TransactionStep.Get(step.Key)]);
 
-    public byte[] Encode(ProposalOrigin origin) => CommandCodec.Encode(origin, this);
+    CommandKind ICommand.Kind => Kind;
+
+    byte[] ICommand.Encode(ProposalOrigin origin) => Encode(origin);
+
+    internal byte[] Encode(ProposalOrigin origin) => CommandCodec.Encode(origin, this);
 
     private static long BytesOf(ImmutableArray<TransactionStep> steps)
     {

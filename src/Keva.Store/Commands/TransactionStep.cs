@@ -18,7 +18,7 @@ public readonly record struct TransactionStep(StepKind Kind, ReadOnlyMemory<byte
     /// <summary>The session that the key belongs to, or that joins or leaves a queue; 0 for none.</summary>
     public UInt128 Session { get; init; }
 
-    public StepForm Form => StepForm.Of(Kind);
+    internal StepForm Form => StepForm.Of(Kind);
 
     /// <summary>
     /// For a <see cref="StepKind.Set"/> without a time to live and a session: an existing key keeps its deadline and its session.

@@ -29,7 +29,7 @@ namespace Keva.Store;
 /// refused (<see cref="StepKind.Refuse"/>).
 /// </para>
 /// </summary>
-public static class KeptAnswers
+internal static class KeptAnswers
 {
     /// <summary>How long an idempotency record is kept: ten minutes, in milliseconds.</summary>
     public const long TimeToLive = 10 * 60 * 1000;

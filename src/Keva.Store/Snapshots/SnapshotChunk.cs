@@ -4,7 +4,7 @@ namespace Keva.Store.Snapshots;
 /// The records of a chunk that <see cref="SnapshotChunkCodec.TryReadRecords"/> has checked. They are read directly from
 /// the bytes of the chunk.
 /// </summary>
-public readonly struct SnapshotChunk
+internal readonly struct SnapshotChunk
 {
     private readonly ReadOnlyMemory<byte> records;
 

@@ -18,7 +18,7 @@ namespace Keva.Store.Snapshots;
 /// class checks each chunk in isolation. <see cref="StateMachineLoader"/> checks whether all chunks together make up the state that the
 /// header describes.
 /// </remarks>
-public static class SnapshotChunkCodec
+internal static class SnapshotChunkCodec
 {
     internal const int RecordsPrefixSize = PrefixSize + 4;
     internal const int RecordOverhead = 4 + 4 + 8 + 8 + 8;

@@ -4,7 +4,7 @@ namespace Keva.Store.Snapshots;
 /// Packs records into chunks in the format that <see cref="SnapshotChunkCodec"/> describes. The records must arrive in the order of their
 /// keys. A chunk has at most <paramref name="maxChunkBytes"/>, unless a single record is longer: that record gets a chunk of its own.
 /// </summary>
-public sealed class SnapshotChunkWriter(int maxChunkBytes)
+internal sealed class SnapshotChunkWriter(int maxChunkBytes)
 {
     private byte[] buffer = [];
     private int length = SnapshotChunkCodec.RecordsPrefixSize;

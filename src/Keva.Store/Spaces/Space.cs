@@ -20,7 +20,7 @@ namespace Keva.Store;
 /// </param>
 /// <param name="Configuration">The last known configuration of the Raft group. The store does not interpret it.</param>
 /// <param name="Wanted">The configuration that the Raft group should have. The group's leader changes the members to match it.</param>
-public sealed record Space(
+internal sealed record Space(
     ReadOnlyMemory<byte> Prefix, uint Group, SpaceStart Start, ReadOnlyMemory<byte> Configuration, ReadOnlyMemory<byte> Wanted)
 {
     internal const int DefaultReplicas = 3;
@@ -144,4 +144,4 @@ public sealed record Space(
 /// Where a space's log and revisions begin. The first entry in the space's own log follows this index, and the space's first revision
 /// follows this revision.
 /// </summary>
-public readonly record struct SpaceStart(long Index, long Term, long Revision);
+internal readonly record struct SpaceStart(long Index, long Term, long Revision);

@@ -9,7 +9,7 @@ namespace Keva.Store;
 /// All spaces and parts of a cluster, in the order of their names. No space contains another one. In the state of a space or a part, the
 /// table has only that group's copy of the layout, and the group's own record once the group has ended.
 /// </summary>
-public sealed class SpaceTable
+internal sealed class SpaceTable
 {
     public static readonly SpaceTable Empty = new();
 

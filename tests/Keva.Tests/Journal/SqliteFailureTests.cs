@@ -17,7 +17,7 @@ public sealed class SqliteFailureTests
     [InlineData(SQLitePCL.raw.SQLITE_CANTOPEN, TooManyFiles, StorageProblemKind.OutOfResources)]
     [InlineData(SQLitePCL.raw.SQLITE_IOERR_READ, InputOutputError, StorageProblemKind.InputOutput)]
     [InlineData(SQLitePCL.raw.SQLITE_IOERR_FSYNC, NoMemory, StorageProblemKind.InputOutput)]
-    public void Exhausted_process_resources_are_not_reported_as_a_disk_failure(int code, int systemError, StorageProblemKind kind)
+    internal void Exhausted_process_resources_are_not_reported_as_a_disk_failure(int code, int systemError, StorageProblemKind kind)
     {
         if (!OperatingSystem.IsLinux() && systemError != 0)
         {

@@ -1,8 +1,7 @@
 namespace Keva.Node.Remoting;
 
 /// <summary>The protocol of a connection to the port that nodes use to talk to each other.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ConnectionKind
+internal enum ConnectionKind
 {
     /// <summary>Keva's own protocol between nodes: the <see cref="Preface"/>, followed by frames.</summary>
     Peer,
@@ -20,8 +19,7 @@ public enum ConnectionKind
 }
 
 /// <summary>One port serves several protocols. The first byte that a client sends tells which protocol the client speaks.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class FirstByte
+internal static class FirstByte
 {
     private const byte LastGossipType = 13;
     private const byte GossipLabel = 244;

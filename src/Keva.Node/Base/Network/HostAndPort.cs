@@ -7,8 +7,7 @@ using Keva.Node.Base.Text;
 namespace Keva.Node.Configuration;
 
 /// <summary>An address of the form <c>host:port</c>; the host is a name, an IPv4 address, or an IPv6 address without brackets.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HostAndPort(string Host, int Port)
+internal sealed record HostAndPort(string Host, int Port)
 {
     private const int MaxHostName = 253;
 

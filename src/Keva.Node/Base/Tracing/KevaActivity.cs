@@ -6,8 +6,7 @@ namespace Keva.Node.Telemetry.Tracing;
 /// <summary>
 /// Creates the spans of a node. While there is no listener, no span is created, and the only cost is to check for listeners.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class KevaActivity
+internal static class KevaActivity
 {
     /// <summary>The name that exporters use to subscribe to these spans.</summary>
     public const string SourceName = "Keva";

@@ -10,8 +10,7 @@ namespace Keva.Node.Telemetry.Tracing;
 /// Tracks each traced write of this node's clients from the time it arrives until it is answered. The journal and the connections to peers
 /// ask this class whether a write is traced, so no other code needs to pass this information along. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TracedWrites
+internal sealed class TracedWrites
 {
     private readonly ConcurrentDictionary<ProposalOrigin, ActivityContext> open = new();
     private int count;

@@ -6,8 +6,7 @@ namespace Keva.Node.Configuration.Hocon;
 /// Reads and writes sizes in HOCON's format ("Size in bytes format"): a number and a unit. Without a unit, the number means bytes.
 /// Unlike HOCON, this class ignores the case of a unit, and rounds down to whole bytes. So it reads every size that Keva prints.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ByteSizeFormat
+internal static class ByteSizeFormat
 {
     private const string Prefixes = "KMGTPEZY";
 

@@ -6,8 +6,7 @@ namespace Keva.Node.Configuration.Hocon;
 /// Reads and writes all durations: HOCON's number with a unit, or several of these, as in Go's <c>1h30m</c>. A single number without
 /// a unit is read as milliseconds, and each caller that reads a user's text refuses it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DurationFormat
+internal static class DurationFormat
 {
     /// <param name="text">For example <c>500ms</c> or <c>1.5 s</c>.</param>
     /// <param name="duration">The duration, truncated to a multiple of 100 ns.</param>

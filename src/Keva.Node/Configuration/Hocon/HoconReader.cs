@@ -7,8 +7,7 @@ namespace Keva.Node.Configuration.Hocon;
 /// docs/reference/CONFIGURATION.md lists; if a file uses one of those, the error names the feature. No input can make the reader hang,
 /// exhaust the stack or use unlimited memory, because there are limits on nesting, on includes, and on the size of expanded substitutions.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class HoconReader
+internal static class HoconReader
 {
     /// <summary>The maximum nesting depth of objects and arrays in a file. Each element of a dotted path counts as one level.</summary>
     public const int MaxDepth = 128;

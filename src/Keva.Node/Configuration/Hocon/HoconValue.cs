@@ -6,8 +6,7 @@ namespace Keva.Node.Configuration.Hocon;
 /// A value after all merging and substitution. Its source position is that of the assignment. For <c>a = ${b}</c>, the position is the line
 /// that assigns <c>a</c>, not the line that assigns <c>b</c>. The same value may appear at several places in the tree.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class HoconValue
+internal abstract class HoconValue
 {
     private protected HoconValue(SourcePosition position, long weight)
     {
@@ -28,8 +27,7 @@ public abstract class HoconValue
 }
 
 /// <summary>The types of simple values.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum HoconScalarKind
+internal enum HoconScalarKind
 {
     /// <summary>A quoted or unquoted string, or a text that was joined from several parts.</summary>
     String,
@@ -43,8 +41,7 @@ public enum HoconScalarKind
 }
 
 /// <summary>A simple value, which is neither an object nor an array.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HoconScalar(HoconScalarKind kind, string text, SourcePosition position)
+internal sealed class HoconScalar(HoconScalarKind kind, string text, SourcePosition position)
     : HoconValue(position, 1 + text.Length)
 {
     public HoconScalarKind Kind { get; } = kind;
@@ -63,8 +60,7 @@ public sealed class HoconScalar(HoconScalarKind kind, string text, SourcePositio
     public override string ToString() => Text;
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HoconArray : HoconValue
+internal sealed class HoconArray : HoconValue
 {
     internal HoconArray(IReadOnlyList<HoconValue> items, SourcePosition position)
         : base(position, 1 + items.Sum(item => item.Weight)) => Items = items;
@@ -75,8 +71,7 @@ public sealed class HoconArray : HoconValue
 }
 
 /// <summary>An object. Its keys are in the order of their first appearance.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HoconObject : HoconValue
+internal sealed class HoconObject : HoconValue
 {
     private readonly OrderedDictionary<string, HoconValue> fields;
 

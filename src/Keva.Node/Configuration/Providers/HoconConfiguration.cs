@@ -7,8 +7,7 @@ using Microsoft.Extensions.Configuration;
 namespace Keva.Node.Configuration;
 
 /// <summary>Reads settings from a HOCON file, for any .NET host.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HoconConfigurationSource : FileConfigurationSource
+internal sealed class HoconConfigurationSource : FileConfigurationSource
 {
     /// <summary>The variables that a substitution falls back to if the file does not define its path. Empty by default.</summary>
     public IReadOnlyDictionary<string, string> Environment { get; set; } = ImmutableDictionary<string, string>.Empty;
@@ -24,8 +23,7 @@ public sealed class HoconConfigurationSource : FileConfigurationSource
 /// Provides the values of a HOCON file as text. Numbers stay as written, and a null in the file becomes a key without a value. The elements
 /// of an array have their indexes as keys. An empty object or array is a key without a value. Only files on the disk can include others.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HoconConfigurationProvider(HoconConfigurationSource source) : FileConfigurationProvider(source)
+internal sealed class HoconConfigurationProvider(HoconConfigurationSource source) : FileConfigurationProvider(source)
 {
     /// <exception cref="ConfigurationSyntaxException">The file is not valid HOCON, or two keys differ only in case.</exception>
     public override void Load(Stream stream)

@@ -5,8 +5,7 @@ using Microsoft.Extensions.Configuration;
 namespace Keva.Node.Configuration;
 
 /// <summary>Reads settings from a TOML file, for any .NET host.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TomlConfigurationSource : FileConfigurationSource
+internal sealed class TomlConfigurationSource : FileConfigurationSource
 {
     public override IConfigurationProvider Build(IConfigurationBuilder builder)
     {
@@ -19,8 +18,7 @@ public sealed class TomlConfigurationSource : FileConfigurationSource
 /// Provides the values of a TOML file as text. Numbers and booleans have the format of TOML, and dates have the format of RFC 3339. The
 /// elements of an array have their indexes as keys. An empty table or array is a key without a value.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TomlConfigurationProvider(TomlConfigurationSource source) : FileConfigurationProvider(source)
+internal sealed class TomlConfigurationProvider(TomlConfigurationSource source) : FileConfigurationProvider(source)
 {
     /// <exception cref="ConfigurationSyntaxException">The file is not valid TOML, or two keys differ only in case.</exception>
     public override void Load(Stream stream)

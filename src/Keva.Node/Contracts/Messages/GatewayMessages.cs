@@ -8,8 +8,7 @@ using Keva.Store.Commands;
 namespace Keva.Node.Gateway;
 
 /// <summary>A client's write. The answer is a <see cref="WriteOutcome"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientWrite(ICommand Command, WriteRouting Routing)
+internal sealed record ClientWrite(ICommand Command, WriteRouting Routing)
 {
     /// <summary>
     /// If set, only the leader of this term may take the write. So a write that has waited for a paused node cannot take effect after
@@ -33,16 +32,14 @@ public sealed record ClientWrite(ICommand Command, WriteRouting Routing)
 }
 
 /// <summary>A client's read. The answer is a <see cref="ReadOutcome"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientRead(ReadOnlyMemory<byte> Key, ReadConsistency Consistency)
+internal sealed record ClientRead(ReadOnlyMemory<byte> Key, ReadConsistency Consistency)
 {
     /// <summary>The span to which the read belongs; null if it is not traced.</summary>
     public Activity? Trace { get; init; }
 }
 
 /// <summary>A client's atomic read of several keys. The answer is a <see cref="SeveralOutcome"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientReadSeveral(IReadOnlyList<ReadOnlyMemory<byte>> Keys)
+internal sealed record ClientReadSeveral(IReadOnlyList<ReadOnlyMemory<byte>> Keys)
 {
     /// <summary>The revision at which the keys are read; 0 for now.</summary>
     internal long Revision { get; init; }
@@ -54,16 +51,14 @@ public sealed record ClientReadSeveral(IReadOnlyList<ReadOnlyMemory<byte>> Keys)
 /// <param name="Error">The error; null if the read succeeded.</param>
 /// <param name="Records">The records, in the order of the keys. A key that does not exist has an empty record.</param>
 /// <param name="StoreRevision">The revision of the whole store at the moment of the read.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SeveralOutcome(KevaFailure? Error, IReadOnlyList<KeyValueRecord> Records, long StoreRevision)
+internal sealed record SeveralOutcome(KevaFailure? Error, IReadOnlyList<KeyValueRecord> Records, long StoreRevision)
 {
     /// <inheritdoc cref="TransactionResult.EndsAt"/>
     internal IReadOnlyList<DateTimeOffset?>? EndsAt { get; init; }
 }
 
 /// <summary>A client's request for a page of keys. The answer is a <see cref="ListOutcome"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientListing(KeyRange Range, ReadConsistency Consistency)
+internal sealed record ClientListing(KeyRange Range, ReadConsistency Consistency)
 {
     /// <summary>The span to which the request belongs; null if it is not traced.</summary>
     public Activity? Trace { get; init; }
@@ -72,8 +67,7 @@ public sealed record ClientListing(KeyRange Range, ReadConsistency Consistency)
 /// <summary>
 /// Notifies the gateway that this node is now part of a cluster. From now on, the gateway passes client requests to these actors.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GatewayOpened(IActorRef Consensus, IActorRef Store, IActorRef Watching);
+internal sealed record GatewayOpened(IActorRef Consensus, IActorRef Store, IActorRef Watching);
 
 /// <summary>
 /// Notifies the gateway that this node has founded a new Raft group. A new group has no earlier writes to catch up with, so the gateway
@@ -85,15 +79,13 @@ internal sealed record GroupFounded
 }
 
 /// <summary>The node is stopping. The gateway finishes waiting requests and refuses new ones.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GatewayClosing
+internal sealed record GatewayClosing
 {
     public static readonly GatewayClosing Instance = new();
 }
 
 /// <summary>The answer to <see cref="GatewayClosing"/>: no request is waiting any more.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GatewayDrained
+internal sealed record GatewayDrained
 {
     public static readonly GatewayDrained Instance = new();
 }

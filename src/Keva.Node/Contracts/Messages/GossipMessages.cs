@@ -9,15 +9,13 @@ namespace Keva.Node.Gossip;
 /// Sets the seeds, as <c>host:port</c>. The gossip actor contacts the seeds at once to join their cluster. As long as this node knows no
 /// other live node, the actor retries with increasing delays.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JoinGossip(IReadOnlyList<string> Addresses);
+internal sealed record JoinGossip(IReadOnlyList<string> Addresses);
 
 /// <summary>
 /// Tells the gossip actor which cluster this node belongs to, if any, and whether the node is still joining that cluster. The actor
 /// publishes both in the node's tags.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OwnTagsChanged(ClusterId Cluster, bool IsJoining)
+internal sealed record OwnTagsChanged(ClusterId Cluster, bool IsJoining)
 {
     /// <summary>See <see cref="GossipPeer.ActorSeed"/>.</summary>
     public NodeRun ActorSeed { get; init; }
@@ -27,21 +25,18 @@ public sealed record OwnTagsChanged(ClusterId Cluster, bool IsJoining)
 /// The connection to the named node was lost. The node may have failed, so the gossip actor probes it at once instead of waiting for its
 /// turn in the regular probes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerConnectionLost(string Name);
+internal sealed record PeerConnectionLost(string Name);
 
 /// <summary>
 /// Leave the gossip pool gracefully, so that other nodes mark this node as left instead of failed. The answer is <see cref="GossipLeft"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeaveGossip
+internal sealed record LeaveGossip
 {
     public static readonly LeaveGossip Instance = new();
 }
 
 /// <summary>The node has left the gossip pool, and sends no more messages.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GossipLeft
+internal sealed record GossipLeft
 {
     public static readonly GossipLeft Instance = new();
 }
@@ -50,8 +45,7 @@ public sealed record GossipLeft
 /// Sent to the membership actor whenever the list of Keva nodes known through gossip changes. The list includes this node and nodes of any
 /// status, and is sorted by name with ordinal comparison.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GossipPeersChanged(IReadOnlyList<GossipPeer> Peers)
+internal sealed record GossipPeersChanged(IReadOnlyList<GossipPeer> Peers)
 {
     /// <summary>
     /// The names of the clusters to which this node's seeds belong. The list omits the cluster that this node wants to join. Meaningful
@@ -64,8 +58,7 @@ public sealed record GossipPeersChanged(IReadOnlyList<GossipPeer> Peers)
 }
 
 /// <summary>Sent to the gossip actor while this node is in no cluster: from now on, look for a cluster with this name.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterNameAdopted(string Name);
+internal sealed record ClusterNameAdopted(string Name);
 
 /// <summary>A Keva node as gossip knows it.</summary>
 /// <param name="Node">The node's id.</param>
@@ -77,8 +70,7 @@ public sealed record ClusterNameAdopted(string Name);
 /// <param name="Version">The version of the node's software.</param>
 /// <param name="IsJoining">Whether the node says that it is not a full member yet.</param>
 /// <param name="Status">Whether the node is alive, has left or has failed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GossipPeer(
+internal sealed record GossipPeer(
     NodeId Node,
     string Name,
     string ClusterName,
@@ -105,5 +97,4 @@ public sealed record GossipPeer(
 /// <summary>
 /// Sent to the membership actor: another node owns this node's name, so this node must stop. The reason is for people to read.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OwnNameLost(string Reason);
+internal sealed record OwnNameLost(string Reason);

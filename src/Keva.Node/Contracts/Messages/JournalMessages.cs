@@ -6,23 +6,20 @@ using Keva.Raft.Membership;
 namespace Keva.Node.Journaling;
 
 /// <summary>Make this write durable. The sender gets <see cref="WritesPersisted"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PersistWrite(JournalWrite Write);
+internal sealed record PersistWrite(JournalWrite Write);
 
 /// <summary>
 /// A durable checkpoint contains everything up to this entry, so the journal may delete the log up to this entry. The entry becomes
 /// <see cref="RecoveredLog.Start"/>. <paramref name="Configuration"/> must be the Raft configuration in effect at this entry, and becomes
 /// <see cref="RecoveredLog.StartConfiguration"/>. Nothing happens if the log already starts at this entry or later.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TrimJournal(GroupId Group, EntryId Through, ClusterConfiguration Configuration);
+internal sealed record TrimJournal(GroupId Group, EntryId Through, ClusterConfiguration Configuration);
 
 /// <summary>
 /// Read the log of a group. The answer is <see cref="JournalRecovered"/>. Send this before the first write, and again only after
 /// <see cref="ForgetLog"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecoverJournal(GroupId Group);
+internal sealed record RecoverJournal(GroupId Group);
 
 /// <summary>Read the log of a group, and keep it for a later <see cref="RecoverJournal"/>. The answer is <see cref="LogPeeked"/>.</summary>
 internal sealed record PeekLog(GroupId Group);
@@ -34,8 +31,7 @@ internal sealed record LogPeeked(RecoveredLog? Log);
 /// Delete the log of a group in which this node no longer has a replica. The journal remembers only the term and the position at which the
 /// log ended (<see cref="RecoveredLog.IsForgotten"/>). The answer is a <see cref="WritesPersisted"/> with this <see cref="Sequence"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ForgetLog(GroupId Group)
+internal sealed record ForgetLog(GroupId Group)
 {
     /// <summary>
     /// The sequence number in the answer. Ordinary journal writes never have this number, so the answer cannot be mistaken for the
@@ -44,9 +40,7 @@ public sealed record ForgetLog(GroupId Group)
     public const long Sequence = 0;
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JournalRecovered(GroupId Group, RecoveredLog Log);
+internal sealed record JournalRecovered(GroupId Group, RecoveredLog Log);
 
 /// <summary>The journal has failed permanently, so the node must stop. The message says what to do.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class JournalFailedException(string message, Exception inner) : Exception(message, inner);
+internal sealed class JournalFailedException(string message, Exception inner) : Exception(message, inner);

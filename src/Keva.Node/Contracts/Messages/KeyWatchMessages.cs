@@ -8,8 +8,7 @@ namespace Keva.Node.Watching;
 /// <summary>Sent by the store: these changes were applied.</summary>
 /// <param name="Changes">The changes, in order. The changes of one revision are never split across messages.</param>
 /// <param name="Revision">The revision of the store after these changes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeysChanged(IReadOnlyList<KeyChange> Changes, long Revision)
+internal sealed record KeysChanged(IReadOnlyList<KeyChange> Changes, long Revision)
 {
     /// <summary>The node's memory for history; null if it has not changed.</summary>
     internal long? HistoryBytes { get; init; }
@@ -26,8 +25,7 @@ public sealed record KeysChanged(IReadOnlyList<KeyChange> Changes, long Revision
 
 /// <summary>Sent by the store: the store has started at this revision, or a snapshot has moved the store to this revision.</summary>
 /// <param name="Before">The most recent changes that led up to this revision, without gaps.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HistoryBegins(long Revision, IReadOnlyList<KeyChange> Before)
+internal sealed record HistoryBegins(long Revision, IReadOnlyList<KeyChange> Before)
 {
     /// <summary>The group's hold at this revision; null for none.</summary>
     internal Hold? Hold { get; init; }
@@ -42,8 +40,7 @@ internal sealed record KeysPurged(IReadOnlyList<KeyInterval> Keys);
 /// <summary>Report changes of all keys with this prefix. The answer is <see cref="KeysWatched"/>.</summary>
 /// <param name="Since">The last revision whose changes the watcher knows; null to get only new changes.</param>
 /// <param name="Watcher">Receives the changes. Only the actor that gets this message may write to the channel.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WatchKeys(ReadOnlyMemory<byte> Prefix, long? Since, ChannelWriter<KeyChanges> Watcher)
+internal sealed record WatchKeys(ReadOnlyMemory<byte> Prefix, long? Since, ChannelWriter<KeyChanges> Watcher)
 {
     /// <summary>Whether the watcher needs only the key that equals the prefix, so that longer keys may be in other groups.</summary>
     internal bool IsSingleKey { get; init; }
@@ -66,9 +63,7 @@ internal sealed record AwaitRevision(ReadOnlyMemory<byte> Prefix, ChannelWriter<
 
 /// <param name="Missed">The changes since the given revision; null if they are not available.</param>
 /// <param name="Failure">Why the missed changes are not available.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeysWatched(KeyChanges? Missed, KevaFailure? Failure);
+internal sealed record KeysWatched(KeyChanges? Missed, KevaFailure? Failure);
 
 /// <summary>The watcher does not need changes any more.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record UnwatchKeys(ReadOnlyMemory<byte> Prefix, ChannelWriter<KeyChanges> Watcher);
+internal sealed record UnwatchKeys(ReadOnlyMemory<byte> Prefix, ChannelWriter<KeyChanges> Watcher);

@@ -14,26 +14,22 @@ namespace Keva.Node.Membership;
 /// The election timeout before the node's restart. A leader's lease may still rely on this node not voting for another candidate for that
 /// long.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterEntered(bool StandsFirst, string ClusterName, TimeSpan FormerElectionTimeout);
+internal sealed record ClusterEntered(bool StandsFirst, string ClusterName, TimeSpan FormerElectionTimeout);
 
 /// <summary>
 /// From now on, the sender of this message receives what other nodes send to the Raft group. The group's consensus actor sends this before
 /// any other message. On a node that has no replica of the group, the sender is the actor that forwards requests to the group's members.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConsensusStarted(GroupId Group);
+internal sealed record ConsensusStarted(GroupId Group);
 
 /// <summary>Another node has opened a connection to this node and sent its handshake.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GreetingReceived(PeerHello Remote);
+internal sealed record GreetingReceived(PeerHello Remote);
 
 /// <summary>
 /// Remove this node from the Raft configuration, and then leave the gossip pool. The answer is <see cref="LeaveEnded"/>. Once the node has
 /// left, the program that hosts the node stops it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeaveCluster
+internal sealed record LeaveCluster
 {
     public static readonly LeaveCluster Instance = new();
 
@@ -42,15 +38,13 @@ public sealed record LeaveCluster
 }
 
 /// <param name="Problem">Why the node is still a member; null if it has left.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeaveEnded(ConfigurationChangeEnded? Problem);
+internal sealed record LeaveEnded(ConfigurationChangeEnded? Problem);
 
 /// <summary>The node is no longer a member of its cluster.</summary>
 /// <param name="wasReady">
 /// Whether the node was ready to serve at some time since it started. A node that was removed before it started never becomes ready.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeRemovedException(bool wasReady) : NodeEndException(
+internal sealed class NodeRemovedException(bool wasReady) : NodeEndException(
     (wasReady
         ? "this node was removed from its cluster"
         : "this node is no longer a member of its cluster: it left, it was removed, or another node took its place")

@@ -4,15 +4,13 @@ namespace Keva.Node.Hosting;
 /// Finish the waiting requests, and refuse new ones. Sent after <see cref="Consensus.PrepareToStop"/>. The answer is
 /// <see cref="NodeStopped"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StopNode
+internal sealed record StopNode
 {
     public static readonly StopNode Instance = new();
 }
 
 /// <summary>The node has finished everything that it must do before its process ends.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeStopped
+internal sealed record NodeStopped
 {
     public static readonly NodeStopped Instance = new();
 }
@@ -20,9 +18,7 @@ public sealed record NodeStopped
 /// <summary>
 /// The node must stop, but not because of a bug. The exception's message fully explains why, so a stack trace would not help.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class NodeEndException(string message) : Exception(message);
+internal abstract class NodeEndException(string message) : Exception(message);
 
 /// <summary>The node cannot start with the content of its working directory. The message says what to do.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeStartException(string message) : NodeEndException(message);
+internal sealed class NodeStartException(string message) : NodeEndException(message);

@@ -8,15 +8,13 @@ namespace Keva.Node.Remoting;
 /// dropped if a node other than <paramref name="To"/> answers at the peer's address. That other node may be the same server, restarted with
 /// a new id after losing its data. Such a server would not remember the votes and acknowledgements on which the message relies.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SendToPeer(NodeId To, GroupId Group, RaftMessage Message);
+internal sealed record SendToPeer(NodeId To, GroupId Group, RaftMessage Message);
 
 /// <summary>
 /// Sent to the membership actor: from now on, report to the sender which nodes exist and which are connected, by sending it
 /// <see cref="Consensus.PeersChanged"/>, <see cref="Consensus.PeerConnected"/> and <see cref="Consensus.PeerDisconnected"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WatchPeers
+internal sealed record WatchPeers
 {
     public static readonly WatchPeers Instance = new();
 }
@@ -30,22 +28,19 @@ internal sealed record AnswerReceived(NodeId From, GroupId Group, ClientAnswer A
 /// <summary>
 /// The <see cref="PeerHello"/> of this node has changed. Open all connections again, with the new handshake.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GreetingChanged(PeerHello Greeting);
+internal sealed record GreetingChanged(PeerHello Greeting);
 
 /// <summary>
 /// The id of the node that must answer at the peer's address. If a different node answers, the connection is closed. If the id is
 /// <see cref="NodeId.None"/>, any node is accepted.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerExpected(NodeId Node);
+internal sealed record PeerExpected(NodeId Node);
 
 /// <summary>
 /// The peer has connected to this node, so this node can probably connect to the peer. Connect at once instead of waiting for the next
 /// retry.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerSeen
+internal sealed record PeerSeen
 {
     public static readonly PeerSeen Instance = new();
 }
@@ -54,14 +49,11 @@ public sealed record PeerSeen
 /// Sent to the membership actor: the peer at this address has completed the handshake on both Raft connections
 /// (see <see cref="PeerLane"/>).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerUp(string Address, PeerHello Remote);
+internal sealed record PeerUp(string Address, PeerHello Remote);
 
 /// <summary>Sent to the membership actor: a peer was connected, and one of the connections to it has now ended.</summary>
 /// <param name="Wanted">Whether this node closed the connection itself, to open it again.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerDown(string Address, PeerHello Remote, string Reason, bool Wanted);
+internal sealed record PeerDown(string Address, PeerHello Remote, string Reason, bool Wanted);
 
 /// <summary>Sent to the membership actor: the peer cannot be reached, or refuses to talk.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerUnreachable(string Address, string Reason);
+internal sealed record PeerUnreachable(string Address, string Reason);

@@ -11,28 +11,23 @@ using Keva.Raft.Messages;
 namespace Keva.Node.Consensus;
 
 /// <summary>Proposals from this node's clients. They are valid for one term only.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Propose(Term Term, IReadOnlyList<Proposal> Proposals);
+internal sealed record Propose(Term Term, IReadOnlyList<Proposal> Proposals);
 
 /// <summary>
 /// Asks for a barrier for this node's proposals that were made for this term and whose ids are at most <paramref name="Last"/>. The barrier
 /// is a log index: none of these proposals will appear in the log after that index. The barrier reveals which proposals were lost on their
 /// way to the leader. The answer, if there is one, is a <see cref="BarrierSet"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RequestBarrier(Term Term, ProposalId Last);
+internal sealed record RequestBarrier(Term Term, ProposalId Last);
 
 /// <summary>Asks for a read index. The answer, if there is one, is a <see cref="ReadConfirmed"/> with the same id.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RequestReadIndex(long ReadId, bool Lease);
+internal sealed record RequestReadIndex(long ReadId, bool Lease);
 
 /// <summary>A message for the receiver's Raft group has arrived from another node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerMessageReceived(NodeId From, RaftMessage Message);
+internal sealed record PeerMessageReceived(NodeId From, RaftMessage Message);
 
 /// <summary>This node is now connected to a peer.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerConnected(NodeId Peer, string SoftwareVersion, int CommandVersion)
+internal sealed record PeerConnected(NodeId Peer, string SoftwareVersion, int CommandVersion)
 {
     /// <summary>Whether the peer accepts and opens plain connections, TLS connections, or both.</summary>
     public TlsMode Tls { get; init; }
@@ -42,19 +37,15 @@ public sealed record PeerConnected(NodeId Peer, string SoftwareVersion, int Comm
 }
 
 /// <summary>A connection to a peer has ended. The most recently sent messages may have been lost.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerDisconnected(NodeId Peer);
+internal sealed record PeerDisconnected(NodeId Peer);
 
 /// <summary>All of the group's journal writes up to this sequence number are durable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WritesPersisted(GroupId Group, long Sequence);
+internal sealed record WritesPersisted(GroupId Group, long Sequence);
 
 /// <summary>The journal cannot write at the moment. It sends <see cref="JournalResumed"/> when it can write again.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JournalStalled(StorageProblem Problem);
+internal sealed record JournalStalled(StorageProblem Problem);
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JournalResumed
+internal sealed record JournalResumed
 {
     public static readonly JournalResumed Instance = new();
 }
@@ -64,16 +55,13 @@ public sealed record JournalResumed
 /// The version of log commands that the cluster should move to, based on the features that clients have asked for
 /// (<see cref="Keva.Store.Commands.CommandVersions"/>).
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EntriesApplied(LogIndex Index, StateHashMark LatestMark, int WantedCommands);
+internal sealed record EntriesApplied(LogIndex Index, StateHashMark LatestMark, int WantedCommands);
 
 /// <summary>A durable checkpoint contains all entries up to this index.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CheckpointAdvanced(LogIndex Index);
+internal sealed record CheckpointAdvanced(LogIndex Index);
 
 /// <summary>Become a candidate now, because this node was chosen as the first candidate when the cluster was formed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Campaign
+internal sealed record Campaign
 {
     public static readonly Campaign Instance = new();
 }
@@ -82,8 +70,7 @@ public sealed record Campaign
 /// Give this node's vote and its leadership to other nodes, because this node is about to stop. The answer is
 /// <see cref="LeadershipHandedOver"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PrepareToStop
+internal sealed record PrepareToStop
 {
     public static readonly PrepareToStop Instance = new();
 
@@ -101,21 +88,18 @@ internal sealed record AnnounceStop
 }
 
 /// <summary>The handover has ended. Either another node now leads and serves this node's clients, or no node took over in time.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeadershipHandedOver
+internal sealed record LeadershipHandedOver
 {
     public static readonly LeadershipHandedOver Instance = new();
 }
 
 /// <summary>Sent to the gateway: the read may be served once this index is applied.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadConfirmed(long ReadId, LogIndex ReadIndex);
+internal sealed record ReadConfirmed(long ReadId, LogIndex ReadIndex);
 
 /// <summary>
 /// Sent to the gateway: these proposals, which were made for the term <paramref name="ProposedFor"/>, are not in the log and will never be.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ProposalsRefused(Term ProposedFor, IReadOnlyList<ProposalId> Proposals, ProposalRefusal Reason)
+internal sealed record ProposalsRefused(Term ProposedFor, IReadOnlyList<ProposalId> Proposals, ProposalRefusal Reason)
 {
     /// <inheritdoc cref="ForwardRefused.Fullest"/>
     internal MemberCapacity? Fullest { get; init; }
@@ -129,29 +113,24 @@ public sealed record ProposalsRefused(Term ProposedFor, IReadOnlyList<ProposalId
 /// whose ids are at most <paramref name="Last"/>. If one of them ever gets into the log, its index is at most <paramref name="Index"/>. So
 /// once that index is applied, each of these proposals is either applied or lost.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BarrierSet(Term ProposedFor, ProposalId Last, LogIndex Index);
+internal sealed record BarrierSet(Term ProposedFor, ProposalId Last, LogIndex Index);
 
 /// <summary>Some records have expired. The leader writes an entry that deletes them. Other nodes do nothing.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EndDueRecords
+internal sealed record EndDueRecords
 {
     public static readonly EndDueRecords Instance = new();
 }
 
 /// <summary>Sent to the gateway: the leader or the term has changed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeadershipChanged(Leadership Leadership);
+internal sealed record LeadershipChanged(Leadership Leadership);
 
 /// <summary>
 /// Sent to the membership actor at the start and after each change: the Raft configuration, and whether it is committed.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigurationInForce(ClusterConfiguration Configuration, bool IsCommitted);
+internal sealed record ConfigurationInForce(ClusterConfiguration Configuration, bool IsCommitted);
 
 /// <summary>Sent to the membership actor: the cluster has removed this node, and the node's own log does not show the removal.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MembershipHasEnded
+internal sealed record MembershipHasEnded
 {
     public static readonly MembershipHasEnded Instance = new();
 }
@@ -161,16 +140,13 @@ public sealed record MembershipHasEnded
 /// <param name="Addresses">
 /// The addresses of the nodes. For a node that is not listed here, the addresses in the Raft configuration apply.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeersChanged(IReadOnlyDictionary<NodeId, IActorRef> Actors, IReadOnlyDictionary<NodeId, MemberAddresses> Addresses);
+internal sealed record PeersChanged(IReadOnlyDictionary<NodeId, IActorRef> Actors, IReadOnlyDictionary<NodeId, MemberAddresses> Addresses);
 
 /// <summary>The nodes of this cluster known through gossip, including this node. The leader admits new members from among them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CandidatesChanged(IReadOnlyList<GossipPeer> Peers);
+internal sealed record CandidatesChanged(IReadOnlyList<GossipPeer> Peers);
 
 /// <summary>Ask the leader to change the Raft configuration. The answer is <see cref="ConfigurationChangeEnded"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ChangeConfiguration(ConfigurationChange Change);
+internal sealed record ChangeConfiguration(ConfigurationChange Change);
 
 /// <summary>
 /// Begin this change now, or never: only if this node leads in the term, and still has the configuration. There is no answer.
@@ -179,17 +155,14 @@ internal sealed record BeginChange(Term Term, ClusterConfiguration From, Configu
 
 /// <param name="Refusal">Why the change was refused; <see cref="ConfigurationRefusal.None"/> if it is complete.</param>
 /// <param name="Problem">For <see cref="ConfigurationRefusal.Invalid"/>: the reason, for people to read.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigurationChangeEnded(ConfigurationRefusal Refusal, string Problem);
+internal sealed record ConfigurationChangeEnded(ConfigurationRefusal Refusal, string Problem);
 
 /// <summary>Transfer leadership. The answer is <see cref="TransferBegun"/>.</summary>
 /// <param name="Target">The new leader; none for the member whose log is most complete.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransferLeadership(NodeId Target);
+internal sealed record TransferLeadership(NodeId Target);
 
 /// <param name="IsUnderWay">False if there is no leader, or no other node that could lead.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransferBegun(bool IsUnderWay);
+internal sealed record TransferBegun(bool IsUnderWay);
 
 /// <summary>Asks for a copy of the log. The answer is a <see cref="Keva.Raft.Driver.RecoveredLog"/>.</summary>
 internal sealed record CopyLog

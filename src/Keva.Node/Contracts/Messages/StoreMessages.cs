@@ -14,20 +14,17 @@ namespace Keva.Node.State;
 /// <summary>
 /// Apply these committed entries, which follow the last applied one. The sender gets <see cref="Consensus.EntriesApplied"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ApplyEntries(EntryBatch Entries)
+internal sealed record ApplyEntries(EntryBatch Entries)
 {
     /// <summary>The terms of the log, for the next checkpoint.</summary>
     internal TermHistory Terms { get; init; } = TermHistory.Empty;
 }
 
 /// <summary>Sent to the gateway: the results of commands from this node's clients, and the last applied entry.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CommandsApplied(EntryId Last, IReadOnlyList<ApplyResult> OwnResults);
+internal sealed record CommandsApplied(EntryId Last, IReadOnlyList<ApplyResult> OwnResults);
 
 /// <summary>Read these keys once all entries up to the index are applied. The answer is <see cref="KeysRead"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadKeys(long BatchId, LogIndex NotBefore, IReadOnlyList<ReadOnlyMemory<byte>> Keys)
+internal sealed record ReadKeys(long BatchId, LogIndex NotBefore, IReadOnlyList<ReadOnlyMemory<byte>> Keys)
 {
     /// <summary>Key ranges to list at the same revision at which <see cref="Keys"/> are read; null for none.</summary>
     public IReadOnlyList<KeyRange>? Ranges { get; init; }
@@ -46,12 +43,10 @@ public sealed record ReadKeys(long BatchId, LogIndex NotBefore, IReadOnlyList<Re
 }
 
 /// <summary>Drop these reads, because nobody is waiting for them any more.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ForgetReads(IReadOnlySet<long> BatchIds);
+internal sealed record ForgetReads(IReadOnlySet<long> BatchIds);
 
 /// <summary>The records, in the order of the keys. A key that does not exist has an empty record.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeysRead(long BatchId, IReadOnlyList<KeyValueRecord> Records, long StoreRevision)
+internal sealed record KeysRead(long BatchId, IReadOnlyList<KeyValueRecord> Records, long StoreRevision)
 {
     /// <summary>The pages, in the order of the ranges; null if none were requested.</summary>
     public IReadOnlyList<ListOutcome>? Pages { get; init; }
@@ -76,14 +71,12 @@ public sealed record KeysRead(long BatchId, IReadOnlyList<KeyValueRecord> Record
 /// A snapshot is about to replace the state. The store must not start another checkpoint. It answers with <see cref="ReadyForReplacement"/>
 /// once any checkpoint in progress has finished.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PrepareReplacement
+internal sealed record PrepareReplacement
 {
     public static readonly PrepareReplacement Instance = new();
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadyForReplacement
+internal sealed record ReadyForReplacement
 {
     public static readonly ReadyForReplacement Instance = new();
 }
@@ -107,63 +100,48 @@ internal sealed record StateDropped
 /// Tells the store to use this state and its Raft configuration from now on. After switching to the new state, the store informs the
 /// gateway, and answers with <see cref="SnapshotInstalled"/>. Both arguments are null if the replacement was cancelled.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplaceState(StateMachine? State, ClusterConfiguration? Configuration);
+internal sealed record ReplaceState(StateMachine? State, ClusterConfiguration? Configuration);
 
 /// <summary>Sent to the gateway: a snapshot has moved the state to this entry. The results of the skipped entries are unknown.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StateReplaced(EntryId Last);
+internal sealed record StateReplaced(EntryId Last);
 
 /// <summary>Open a consistent view of the checkpoint, to send it to a follower.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OpenSnapshot(NodeId Peer);
+internal sealed record OpenSnapshot(NodeId Peer);
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotOpened(NodeId Peer, SnapshotDescription Snapshot);
+internal sealed record SnapshotOpened(NodeId Peer, SnapshotDescription Snapshot);
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadSnapshotChunk(NodeId Peer, long ChunkNumber);
+internal sealed record ReadSnapshotChunk(NodeId Peer, long ChunkNumber);
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotChunkRead(NodeId Peer, long ChunkNumber, ReadOnlyMemory<byte> Data, bool IsLast);
+internal sealed record SnapshotChunkRead(NodeId Peer, long ChunkNumber, ReadOnlyMemory<byte> Data, bool IsLast);
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CloseSnapshot(NodeId Peer);
+internal sealed record CloseSnapshot(NodeId Peer);
 
 /// <param name="IsDamaged">Whether the checkpoint is damaged, so that retrying is useless.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotFailed(NodeId Peer, bool IsDamaged);
+internal sealed record SnapshotFailed(NodeId Peer, bool IsDamaged);
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BeginSnapshotReceive(SnapshotDescription Snapshot);
+internal sealed record BeginSnapshotReceive(SnapshotDescription Snapshot);
 
 /// <summary>Discard the partially received snapshot.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GiveUpSnapshotReceive
+internal sealed record GiveUpSnapshotReceive
 {
     public static readonly GiveUpSnapshotReceive Instance = new();
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WriteSnapshotChunk(long ChunkNumber, ReadOnlyMemory<byte> Data);
+internal sealed record WriteSnapshotChunk(long ChunkNumber, ReadOnlyMemory<byte> Data);
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotChunkWritten
+internal sealed record SnapshotChunkWritten
 {
     public static readonly SnapshotChunkWritten Instance = new();
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InstallSnapshot(SnapshotDescription Snapshot);
+internal sealed record InstallSnapshot(SnapshotDescription Snapshot);
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotInstalled
+internal sealed record SnapshotInstalled
 {
     public static readonly SnapshotInstalled Instance = new();
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotReceiveFailed
+internal sealed record SnapshotReceiveFailed
 {
     public static readonly SnapshotReceiveFailed Instance = new();
 }
@@ -175,8 +153,7 @@ public sealed record SnapshotReceiveFailed
 internal sealed record CheckpointWritten(StorageProblem? Problem);
 
 /// <summary>The checkpoint has failed permanently, so the node must stop. The message says what to do.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CheckpointFailedException(string message) : Exception(message);
+internal sealed class CheckpointFailedException(string message) : Exception(message);
 
 /// <summary>Asks for users' keys that belong to sessions. The answer is <see cref="SessionKeys"/>.</summary>
 internal sealed record FindSessionKeys

@@ -7,8 +7,7 @@ namespace Keva.Node.Consensus;
 /// </summary>
 /// <param name="LeaderContact">When this node last heard from a leader, by the node's clock; null if it never has.</param>
 /// <param name="Statistics">Raft statistics; null until Raft runs on this node.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ViewPublished(ClusterView View, TimeSpan? LeaderContact, ConsensusStatistics? Statistics = null)
+internal sealed record ViewPublished(ClusterView View, TimeSpan? LeaderContact, ConsensusStatistics? Statistics = null)
 {
     /// <summary>The leader's time; null if no leader has sent its time yet.</summary>
     public LogTime? LogTime { get; init; }

@@ -8,8 +8,7 @@ namespace Keva.Node.Consensus;
 /// <param name="IgnoredMessages">The number of messages from other nodes that came too late or were irrelevant.</param>
 /// <param name="LeaderChanges">How often this node has seen a new leader.</param>
 /// <param name="CanPersist">False while the journal cannot write, for example because the disk is full.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConsensusStatistics(
+internal sealed record ConsensusStatistics(
     long LastIndex,
     long DurableIndex,
     long LogEntries,

@@ -4,8 +4,7 @@ using Keva.Raft.Messages;
 namespace Keva.Node.Gateway;
 
 /// <summary>Statistics of the gateway, readable from any thread. Those of group 0 count the failures of all Raft groups.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GatewayStatistics
+internal sealed class GatewayStatistics
 {
     private readonly long[] failedWrites = new long[Enum.GetValues<KevaError>().Length];
     private readonly long[] failedReads = new long[Enum.GetValues<KevaError>().Length];

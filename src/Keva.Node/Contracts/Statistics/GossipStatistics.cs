@@ -4,8 +4,7 @@ using Keva.Serf;
 namespace Keva.Node.Gossip;
 
 /// <summary>Gossip statistics, readable from any thread. Only the gossip actor writes them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GossipStatistics
+internal sealed class GossipStatistics
 {
     private readonly long[] members = new long[1 + (int)Enum.GetValues<MemberStatus>().Max()];
     private volatile IReadOnlyList<Member> pool = [];

@@ -8,8 +8,7 @@ using Keva.Node.Telemetry.Tracing;
 namespace Keva.Node.Hosting;
 
 /// <summary>The statistics of a node's actors. Updating them costs almost nothing, so they are updated even if nobody reads them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeStatistics
+internal sealed class NodeStatistics
 {
     public GatewayStatistics Gateway { get; } = new();
 

@@ -5,8 +5,7 @@ using Keva.Store.Rounds;
 namespace Keva.Node.State;
 
 /// <summary>Statistics of the state machine, readable from any thread. Only the store actor writes them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreStatistics
+internal sealed class StoreStatistics
 {
     private long keys;
     private long bytes;

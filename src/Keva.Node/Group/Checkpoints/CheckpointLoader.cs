@@ -11,16 +11,14 @@ using Keva.Store.Checkpoints;
 namespace Keva.Node.State;
 
 /// <summary>The state in the checkpoint. If there is no checkpoint, the state is empty and there is no configuration.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CheckpointLoaded(StateMachine State, ClusterConfiguration? Configuration)
+internal sealed record CheckpointLoaded(StateMachine State, ClusterConfiguration? Configuration)
 {
     /// <inheritdoc cref="CheckpointMetadata.Terms"/>
     internal TermHistory Terms { get; init; } = TermHistory.Empty;
 }
 
 /// <summary>The checkpoint cannot be used. The message says why and what to do.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CheckpointRefused(string Problem);
+internal sealed record CheckpointRefused(string Problem);
 
 /// <summary>
 /// Builds the store's state while the checkpoint is being read, and reports the result. Runs on the thread that reads the checkpoint.

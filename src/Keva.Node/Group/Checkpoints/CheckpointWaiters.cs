@@ -6,15 +6,13 @@ namespace Keva.Node.State;
 /// <summary>
 /// Asks the store to write a checkpoint that covers all entries applied so far. The answer is <see cref="CheckpointBrought"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BringCheckpoint
+internal sealed record BringCheckpoint
 {
     public static readonly BringCheckpoint Instance = new();
 }
 
 /// <param name="Problem">Why the checkpoint could not be written; null if it was written.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CheckpointBrought(StorageProblem? Problem);
+internal sealed record CheckpointBrought(StorageProblem? Problem);
 
 /// <summary>
 /// Tracks the actors that are waiting for the checkpoint. Each actor waits until the checkpoint covers a certain log index.

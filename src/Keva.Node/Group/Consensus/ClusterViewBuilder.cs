@@ -19,8 +19,7 @@ namespace Keva.Node.Consensus;
 /// <summary>This node and its cluster.</summary>
 /// <param name="SelfAddresses">The addresses at which others reach this node.</param>
 /// <param name="IsJoiner">Whether the node was started with seeds, in order to join an existing cluster.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterIdentity(
+internal sealed record ClusterIdentity(
     string ClusterName,
     ClusterId Cluster,
     NodeId Self,

@@ -31,8 +31,7 @@ namespace Keva.Node.Consensus;
 /// and then flushes the driver once. The flush makes the driver act on all these inputs together. So batches grow under load, and without
 /// load no input has to wait. If this actor fails, the node stops.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RaftActor : UntypedActor, IWithTimers
+internal sealed class RaftActor : UntypedActor, IWithTimers
 {
     // If the timer is this late, the process or this actor has not run for a while.
     private static readonly TimeSpan PauseThreshold = TimeSpan.FromSeconds(1);
@@ -576,8 +575,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
 /// <param name="Clock">The time of day, for records that expire.</param>
 /// <param name="DownAfter">If a node is out of contact for this long, the application's actors on that node count as dead.</param>
 /// <param name="Observer">Inspects the driver, for example in the simulator; may be null.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RaftActorSetup(
+internal sealed record RaftActorSetup(
     ClusterIdentity Identity,
     RaftOptions Options,
     MembershipSettings Membership,

@@ -12,8 +12,7 @@ namespace Keva.Node.Consensus;
 
 /// <summary>The actors that the consensus actor works with.</summary>
 /// <param name="Membership">The actor that connects to the other nodes. The consensus reports the members to it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RaftCollaborators(IActorRef Journal, IActorRef Store, IActorRef Snapshots, IActorRef Gateway, IActorRef Membership);
+internal sealed record RaftCollaborators(IActorRef Journal, IActorRef Store, IActorRef Snapshots, IActorRef Gateway, IActorRef Membership);
 
 /// <summary>Turns the driver's requests into messages to the actors that carry them out.</summary>
 internal sealed class RaftActorPorts(

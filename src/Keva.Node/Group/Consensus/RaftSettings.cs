@@ -5,8 +5,7 @@ namespace Keva.Node.Consensus;
 /// <summary>
 /// <c>raft</c>: the consensus. Pre-vote and check-quorum are always on, because a cluster cannot work reliably without them.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RaftSettings
+internal sealed record RaftSettings
 {
     /// <summary>The length of a tick. The consensus counts all other times in ticks. 1 ms to 1 s.</summary>
     public required TimeSpan TickInterval { get; init; }

@@ -6,8 +6,7 @@ namespace Keva.Node.Gateway.Events;
 /// Finds out what happened between one view of the cluster and the next. A view is what this node knows about the cluster at one moment.
 /// Views arrive many times a second, and most are the same as the one before. For an unchanged view, this class allocates nothing.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterChangeDetector
+internal sealed class ClusterChangeDetector
 {
     private readonly SortedSet<NodeId> everUp = [];
     private readonly SortedDictionary<NodeId, string> departing = [];

@@ -7,8 +7,7 @@ namespace Keva.Node.Gateway.Events;
 /// its events, its watch ends. The watcher may then start a new watch after the last event that it has read.
 /// </summary>
 /// <param name="wallClock">Returns the time for new events.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterEventLog(Func<DateTimeOffset> wallClock)
+internal sealed class ClusterEventLog(Func<DateTimeOffset> wallClock)
 {
     /// <summary>How many past events are kept, so that a watcher that starts later can still get them.</summary>
     public const int Kept = 200;

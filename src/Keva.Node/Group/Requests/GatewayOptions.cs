@@ -8,8 +8,7 @@ namespace Keva.Node.Gateway;
 /// <param name="LeaderWait">How long a request waits for a leader. After that, the gateway refuses it.</param>
 /// <param name="MaxQueuedBytes">How many bytes of writes may wait at a time. Beyond this, the gateway refuses writes as busy.</param>
 /// <param name="Session">A random number that identifies this gateway in its Raft proposals. Each gateway has its own number.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GatewayOptions(TimeSpan RequestTimeout, TimeSpan LeaderWait, long MaxQueuedBytes, ulong Session)
+internal sealed record GatewayOptions(TimeSpan RequestTimeout, TimeSpan LeaderWait, long MaxQueuedBytes, ulong Session)
 {
     /// <summary>Returns the answer to all requests while the node is in quarantine; otherwise null.</summary>
     internal Func<KevaFailure?> QuarantineFailure { get; init; } = static () => null;

@@ -18,8 +18,7 @@ namespace Keva.Node.Gateway;
 /// <see cref="WriteTracker{TClient}"/> and <see cref="ReadTracker{TClient}"/> make the decisions. Requests that arrive together are passed
 /// on together.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HttpGatewayActor : UntypedActor, IWithTimers
+internal sealed class HttpGatewayActor : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan MaxGatheringTime = TimeSpan.FromMilliseconds(2);

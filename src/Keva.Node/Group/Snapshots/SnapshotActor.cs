@@ -16,8 +16,7 @@ namespace Keva.Node.State;
 /// is such a follower. The checkpoint store does the reading and writing; this actor keeps track of the transfers. A received snapshot goes
 /// to the disk first. Only when it is durable there does the store drop its state, and this actor load the new one.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotActor : ReceiveActor
+internal sealed class SnapshotActor : ReceiveActor
 {
     private readonly ICheckpointStore checkpoints;
     private readonly IActorRef store;

@@ -10,8 +10,7 @@ namespace Keva.Node.State;
 /// Lists keys in pages. The time to build a page depends on the number of items on the page, not on the number of keys in the store. If a
 /// delimiter groups keys under a common prefix, a single search in the tree of keys skips all keys of that group.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class KeyListing
+internal static class KeyListing
 {
     public const int MaxLimit = KeyRange.MaxLimit;
 

@@ -36,8 +36,7 @@ namespace Keva.Node.State;
 /// <param name="Clock">The time of day, for records that expire.</param>
 /// <param name="Statistics">Receives the statistics.</param>
 /// <param name="Observer">Inspects the state, for example in the simulator; may be null.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoreActorSetup(
+internal sealed record StoreActorSetup(
     StateMachine State,
     ulong Session,
     ClusterConfiguration Configuration,
@@ -72,8 +71,7 @@ public sealed record StoreActorSetup(
 /// Owns the live state, and applies committed entries to it. Reads, checkpoints, the history and eviction each have their own class, which
 /// runs inside this actor.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreActor : UntypedActor, IWithTimers
+internal sealed class StoreActor : UntypedActor, IWithTimers
 {
     private const int MaxOverdueSessions = 1024;
     private const int KeysPerLogLine = 20;

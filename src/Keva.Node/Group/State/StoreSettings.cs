@@ -5,8 +5,7 @@ using Keva.Node.Platform.Memory;
 namespace Keva.Node.State;
 
 /// <summary><c>store</c>: the key-value state machine. The limits on keys and values must be equal on all nodes of a cluster.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoreSettings
+internal sealed record StoreSettings
 {
     /// <summary>The longest key, in bytes of UTF-8. 1 B to 64 KiB.</summary>
     public required int MaxKeyBytes { get; init; }

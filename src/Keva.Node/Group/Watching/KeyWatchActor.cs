@@ -14,8 +14,7 @@ namespace Keva.Node.Watching;
 /// Reports changes of keys to watchers, and keeps the latest changes. The actor reports what this node has applied, so it works without a
 /// leader, too.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyWatchActor : UntypedActor, IWithTimers
+internal sealed class KeyWatchActor : UntypedActor, IWithTimers
 {
     /// <summary>How many watchers a node takes at least.</summary>
     public const int MostWatchers = 10_000;

@@ -1,4 +1,6 @@
 using Keva.Node.Configuration;
+using Keva.Node.Hosting;
+using Keva.Node.Hosting.Embedding;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Platform.Telemetry.Otlp;
 
@@ -9,7 +11,12 @@ namespace Microsoft.Extensions.Logging;
 public static class KevaLoggingExtensions
 {
     /// <summary>Sends log lines to <c>telemetry.otlp-endpoint</c>. Does nothing if that setting is empty.</summary>
-    public static ILoggingBuilder AddKevaOtlp(this ILoggingBuilder builder, NodeSettings settings)
+    /// <param name="options">The options that the node gets in <c>AddKeva</c>.</param>
+    /// <exception cref="KevaConfigurationException">The options are invalid.</exception>
+    public static ILoggingBuilder AddKevaOtlp(this ILoggingBuilder builder, StartOptions options) =>
+        builder.AddKevaOtlp(EmbeddedSettings.Load(options));
+
+    internal static ILoggingBuilder AddKevaOtlp(this ILoggingBuilder builder, NodeSettings settings)
     {
         OtlpExport.AddLogs(builder, TelemetrySetupFactory.Create(settings));
         return builder;

@@ -20,8 +20,7 @@ namespace Keva.Node.Configuration;
 /// The settings of a node. They have been checked, and never change. The code contains no default values: all of them are in
 /// <c>hocon/reference.conf</c>, so that people find them in one place.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeSettings
+internal sealed record NodeSettings
 {
     /// <summary>
     /// The node's unique name: 1 to 64 characters of <c>A–Z a–z 0–9 . _ -</c>. The first character is a letter or a digit.

@@ -7,8 +7,7 @@ namespace Keva.Node.Configuration;
 /// <param name="Settings">Null if there are problems.</param>
 /// <param name="Effective">All settings that could be read, and where each comes from. Also available if there are problems.</param>
 /// <param name="Problems">Empty if the configuration is valid.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SettingsLoadResult(
+internal sealed record SettingsLoadResult(
     NodeSettings? Settings,
     EffectiveConfiguration Effective,
     ImmutableArray<ConfigurationProblem> Problems)

@@ -24,8 +24,7 @@ namespace Keva.Node.Configuration;
 /// keva.toml, the environment, <c>--set</c>. The loader's only inputs are the <see cref="StartOptions"/> that it is given and the files
 /// that those options name.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SettingsLoader
+internal static class SettingsLoader
 {
     /// <summary>
     /// Returns the settings of the node that the options name. If the user has made a mistake, the result contains the problem, and no

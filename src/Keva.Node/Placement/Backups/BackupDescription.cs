@@ -14,8 +14,7 @@ namespace Keva.Node.Copies;
 /// <param name="Time">When the backup was made, by the node's clock, in UTC.</param>
 /// <param name="Revision">The store's revision in the backup.</param>
 /// <param name="Release">The release of Keva that wrote the backup.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BackupDescription(string Cluster, string ClusterId, string Node, DateTime Time, long Revision, string Release)
+internal sealed record BackupDescription(string Cluster, string ClusterId, string Node, DateTime Time, long Revision, string Release)
 {
     /// <summary>The last log entry of group 0 that the backup includes; null if an older release wrote the backup.</summary>
     [JsonInclude]

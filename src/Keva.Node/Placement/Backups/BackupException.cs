@@ -1,5 +1,4 @@
 namespace Keva.Node.Copies;
 
 /// <summary>The file is not a backup, or the backup is damaged. The message says why and what to do.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BackupException(string message) : IOException(message);
+internal sealed class BackupException(string message) : IOException(message);

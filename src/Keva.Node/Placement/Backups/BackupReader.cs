@@ -13,8 +13,7 @@ namespace Keva.Node.Copies;
 /// </summary>
 /// <param name="stream">The backup. Stays open.</param>
 /// <param name="name">The name of the backup in error messages.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BackupReader(Stream stream, string name) : IDisposable
+internal sealed class BackupReader(Stream stream, string name) : IDisposable
 {
     // The initial size of the buffer. The buffer grows only as bytes arrive. It is not sized from the length in a frame's header, because a
     // damaged length could be huge.

@@ -6,8 +6,7 @@ namespace Keva.Node.Copies;
 /// A batch of records from a backup. The records are well-formed and sorted by key. They can be used only until the next records are read
 /// into the same buffer.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly struct BackupRecords
+internal readonly struct BackupRecords
 {
     private readonly ReadOnlyMemory<byte> bytes;
 

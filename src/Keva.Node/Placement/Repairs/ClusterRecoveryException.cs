@@ -1,5 +1,4 @@
 namespace Keva.Node.Offline;
 
 /// <summary>This working directory cannot be used to recover a cluster. The message says why and what to do.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterRecoveryException(string message, Exception? inner = null) : IOException(message, inner);
+internal sealed class ClusterRecoveryException(string message, Exception? inner = null) : IOException(message, inner);

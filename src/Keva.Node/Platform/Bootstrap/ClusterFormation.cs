@@ -8,8 +8,7 @@ using Keva.Store.Commands;
 namespace Keva.Node.Membership;
 
 /// <summary>A new cluster and its first Raft configuration.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FormedCluster(ClusterId Cluster, ClusterConfiguration Configuration);
+internal sealed record FormedCluster(ClusterId Cluster, ClusterConfiguration Configuration);
 
 /// <summary>
 /// Forms a new cluster from its founders: the first members, which a configuration file lists or gossip has found. A node forms the cluster
@@ -23,8 +22,7 @@ public sealed record FormedCluster(ClusterId Cluster, ClusterConfiguration Confi
 /// vote twice in a term, and cannot help to form a second cluster. It joins as a new member, and replaces the old member of the same name.
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterFormation
+internal sealed class ClusterFormation
 {
     private readonly PeerHello self;
     private readonly IReadOnlyList<string> listed;

@@ -20,8 +20,7 @@ namespace Keva.Node.Membership;
 /// <param name="adoptsName">
 /// Whether the node adopts the name of the cluster that it finds, because its settings name no cluster.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterSearch(string clusterName, string self, int expected, bool adoptsName = false)
+internal sealed class ClusterSearch(string clusterName, string self, int expected, bool adoptsName = false)
 {
     private const string NoNodeFound = "no other node was found yet; check that a node to join is running, and that this node can reach it";
 

@@ -20,8 +20,7 @@ namespace Keva.Node.Membership;
 /// These classes share one mailbox, because several of them must handle the same report, and in a fixed order. For example, the consensus
 /// actor must first be given the actor that sends messages to a peer, and only then be notified that the peer is connected.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MembershipActor : ReceiveActor, IWithTimers
+internal sealed class MembershipActor : ReceiveActor, IWithTimers
 {
     private readonly MembershipActorSetup setup;
     private readonly IActorRef serf;

@@ -18,8 +18,7 @@ namespace Keva.Node.Membership;
 /// <param name="Gateway">The gateway actor. It tells users why the node does not serve yet.</param>
 /// <param name="Views">Holds the present view of the cluster.</param>
 /// <param name="Gossip">Creates the gossip actor, given the node's identity and the actor to which gossip reports.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MembershipActorSetup(
+internal sealed record MembershipActorSetup(
     MembershipOptions Options,
     IIdentityStore Identities,
     IPeerNetwork Network,

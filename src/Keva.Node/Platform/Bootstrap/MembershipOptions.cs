@@ -18,8 +18,7 @@ namespace Keva.Node.Membership;
 /// <param name="Tls">Whether the node accepts and opens plain connections, TLS connections, or both.</param>
 /// <param name="Rules">The settings that decide which nodes become members.</param>
 /// <param name="Transport">The settings for connections to other nodes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MembershipOptions(
+internal sealed record MembershipOptions(
     string Identity,
     string ClusterName,
     HostAndPort PeerEndpoint,

@@ -4,8 +4,7 @@ using Keva.Node.Configuration.Layers;
 namespace Keva.Node.Membership;
 
 /// <summary><c>membership</c>: how nodes become members, and when they are removed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MembershipSettings
+internal sealed record MembershipSettings
 {
     /// <summary>
     /// Nodes that join become voters until there are this many voters. All further nodes are learners, which also serve reads. 1 to 9.

@@ -6,8 +6,7 @@ namespace Keva.Node.Clustering;
 /// <summary>
 /// Runs the node's <see cref="ActorClusterMembership"/> and passes it the current time. Serving keys never waits for this actor.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusteringActor : ReceiveActor, IWithTimers
+internal sealed class ClusteringActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 

@@ -4,8 +4,7 @@ using Keva.Store.Commands;
 namespace Keva.Node.Clustering;
 
 /// <summary>The settings in the section <c>cluster</c>, except the cluster's name.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusteringSettings
+internal sealed record ClusteringSettings
 {
     /// <summary>How long a node may be unreachable before the other nodes consider its application's actors dead. 5 s to 1 h.</summary>
     public required TimeSpan DownAfter { get; init; }

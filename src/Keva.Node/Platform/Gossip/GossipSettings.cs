@@ -3,8 +3,7 @@ using Keva.Node.Configuration.Layers;
 namespace Keva.Node.Gossip;
 
 /// <summary><c>gossip</c>: how nodes use the Serf protocol to find each other and to detect failures.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GossipSettings
+internal sealed record GossipSettings
 {
     /// <summary>How often this node probes another one. 10 ms to 1 min.</summary>
     public required TimeSpan ProbeInterval { get; init; }

@@ -7,8 +7,7 @@ namespace Keva.Node.Gossip;
 /// errors never throw. If a message cannot be sent, the transport drops it and counts the drop. That is harmless, because gossip tolerates
 /// lost messages. Callbacks may run on any thread. They must not block and must not throw.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IGossipNetwork : IAsyncDisposable
+internal interface IGossipNetwork : IAsyncDisposable
 {
     /// <summary>The address at which other nodes reach this one over UDP and TCP. Never a wildcard address such as 0.0.0.0.</summary>
     IPEndPoint Advertised { get; }
@@ -38,8 +37,7 @@ public interface IGossipNetwork : IAsyncDisposable
 }
 
 /// <summary>Receives incoming gossip.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IInboundGossip
+internal interface IInboundGossip
 {
     /// <param name="from">The sender's address. With UDP, this address may be forged.</param>
     /// <param name="datagram">Owned by the receiver.</param>
@@ -51,8 +49,7 @@ public interface IInboundGossip
 }
 
 /// <summary>One connection. Can be used from any thread.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IGossipStream
+internal interface IGossipStream
 {
     /// <summary>Queues the bytes. The stream owns them from now on.</summary>
     void Write(ReadOnlyMemory<byte> bytes);
@@ -62,8 +59,7 @@ public interface IGossipStream
 }
 
 /// <summary>The events of a stream: any number of <see cref="OnBytes"/>, then <see cref="OnEnded"/> once.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IGossipStreamEvents
+internal interface IGossipStreamEvents
 {
     /// <param name="bytes">Owned by the receiver.</param>
     /// <returns>False if the receiver wants no more bytes. The stream is then closed.</returns>

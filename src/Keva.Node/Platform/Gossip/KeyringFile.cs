@@ -12,8 +12,7 @@ namespace Keva.Node.Gossip;
 /// Operators can change the keys while the nodes are running, and a node records such changes only in this file. Therefore the file takes
 /// precedence over the key in the settings.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyringFile : IGossipKeys
+internal sealed class KeyringFile : IGossipKeys
 {
     private const string FileName = "keyring.json";
     private const long MaxBytes = 64 * 1024;

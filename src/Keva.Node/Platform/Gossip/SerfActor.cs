@@ -13,8 +13,7 @@ namespace Keva.Node.Gossip;
 /// actions that this object asks for, and reports to the membership actor which nodes there are. Gossip only finds nodes. Raft's log
 /// decides who is a member of the cluster.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SerfActor : ReceiveActor, IWithTimers
+internal sealed class SerfActor : ReceiveActor, IWithTimers
 {
     // The seeds may belong to two different clusters. To detect that, a node that looks for its cluster waits for all seeds, instead of
     // joining the cluster that answers first. This is the longest time that the node waits for a silent seed.

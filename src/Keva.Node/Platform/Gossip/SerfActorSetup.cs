@@ -21,8 +21,7 @@ namespace Keva.Node.Gossip;
 /// <param name="Keys">The encryption keys.</param>
 /// <param name="Logger">Receives the log lines.</param>
 /// <param name="Statistics">Receives the statistics.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SerfActorSetup(
+internal sealed record SerfActorSetup(
     NodeId Node,
     string Name,
     string ClusterName,
@@ -52,8 +51,7 @@ public sealed record SerfActorSetup(
 }
 
 /// <summary>What gossip needs for encryption: keys that are stored on the disk, and nonces.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IGossipKeys
+internal interface IGossipKeys
 {
     /// <summary>The keys with which the node starts.</summary>
     Keyring Initial { get; }

@@ -14,8 +14,7 @@ namespace Keva.Node.Journaling;
 /// actor exchanges messages with the journal directly. It is not one of Akka's persistent actors, because those have only one write in
 /// progress at a time, and stop when a write fails.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class JournalActor : UntypedActor
+internal sealed class JournalActor : UntypedActor
 {
     // Akka.Persistence uses this number to tell the incarnations of a restarted actor apart. This actor never restarts, so the number is
     // constant.

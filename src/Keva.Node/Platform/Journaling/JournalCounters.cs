@@ -5,8 +5,7 @@ namespace Keva.Node.Journaling;
 
 /// <summary>The statistics of a journal that is implemented as an actor. Any thread may read them.</summary>
 /// <param name="committed">Called with the duration of each transaction; may be null.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class JournalCounters(Action<TimeSpan>? committed = null)
+internal sealed class JournalCounters(Action<TimeSpan>? committed = null)
 {
     private readonly Lock gate = new();
     private JournalStatistics current;

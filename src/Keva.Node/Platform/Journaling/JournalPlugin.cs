@@ -14,8 +14,7 @@ namespace Keva.Node.Journaling;
 /// </summary>
 /// <param name="Name">The journal's name in error messages.</param>
 /// <param name="Props">Creates the actor.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JournalPlugin(string Name, Props Props)
+internal sealed record JournalPlugin(string Name, Props Props)
 {
     /// <summary>Returns how long the present disk operation has lasted. Can be called from any thread.</summary>
     public Func<TimeSpan> BusyFor { get; init; } = () => TimeSpan.Zero;

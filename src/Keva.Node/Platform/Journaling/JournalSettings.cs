@@ -6,8 +6,7 @@ namespace Keva.Node.Journaling;
 /// <summary>
 /// <c>journal</c>: how the node stores its log. A write is always on the disk before it is acknowledged; no setting changes that.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JournalSettings
+internal sealed record JournalSettings
 {
     private const long DefaultMaxLogBytes = 64 << 20;
     private const int DefaultMaxLogEntries = 200_000;

@@ -13,8 +13,7 @@ namespace Keva.Node.Journaling;
 /// which has a thread of its own. It stores only Keva's logs. It does not derive from <c>AsyncWriteJournal</c>, because that class answers
 /// through tasks. Answering through tasks takes five times as long as answering directly, and the simulator cannot control tasks.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KevaJournalActor : UntypedActor
+internal sealed class KevaJournalActor : UntypedActor
 {
     private readonly IJournal journal;
 

@@ -8,8 +8,7 @@ namespace Keva.Node.Remoting;
 /// Decides whether two nodes may talk to each other, based on their handshakes. This protects against operator mistakes: a wrong address,
 /// or a working directory that was copied or deleted. It does not protect against attackers, because handshakes are not authenticated.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class HelloPolicy
+internal static class HelloPolicy
 {
     /// <summary>
     /// Returns null if the nodes may talk. Otherwise returns the reason, as a sentence that the operators of both nodes understand.

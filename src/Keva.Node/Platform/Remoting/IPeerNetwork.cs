@@ -9,8 +9,7 @@ namespace Keva.Node.Remoting;
 /// method blocks, except that <see cref="Listen"/> may block to resolve a host name. Callbacks run on threads that the implementation
 /// chooses. Callbacks must not block and must not throw.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IPeerNetwork : IAsyncDisposable
+internal interface IPeerNetwork : IAsyncDisposable
 {
     /// <summary>
     /// Binds the address and accepts connections until disposed. Call this only once. If the host is a name, the node listens on all of the
@@ -24,8 +23,7 @@ public interface IPeerNetwork : IAsyncDisposable
 }
 
 /// <summary>Receives what arrives on connections that other nodes opened.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IInboundPeers
+internal interface IInboundPeers
 {
     /// <summary>
     /// Decides whether to accept a peer that has just sent its greeting. To accept, returns null and sets <paramref name="answer"/> to
@@ -43,8 +41,7 @@ public interface IInboundPeers
 }
 
 /// <summary>One outgoing connection.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IPeerConnection
+internal interface IPeerConnection
 {
     /// <summary>
     /// Queues a message. Returns false, and sends nothing, if the connection is not open or has too many unsent bytes, or if the peer's
@@ -61,8 +58,7 @@ public interface IPeerConnection
 /// The events of a connection. The first is <see cref="OnConnected"/> or <see cref="OnClosed"/>. After <see cref="OnConnected"/>,
 /// <see cref="OnClosed"/> comes once.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IPeerConnectionEvents
+internal interface IPeerConnectionEvents
 {
     /// <summary>
     /// The peer has accepted the connection, and messages can be sent. The receiver of this event must check whether

@@ -20,8 +20,7 @@ namespace Keva.Node.Remoting;
 /// Handles connections from other nodes, on the network layer's threads. Decides which peers to accept, and passes messages on to the
 /// actors that handle them. This class keeps its state in a few immutable objects, and updates the state by replacing these objects.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundPeers
+internal sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundPeers
 {
     private const string StillLoading = "this node is still loading its data";
 

@@ -9,8 +9,7 @@ namespace Keva.Node.Remoting;
 /// Keeps the two connections to another node: one for urgent messages, one for bulk data. If a connection is lost, the actor opens it again
 /// after a <see cref="ReconnectBackoff"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerActor : UntypedActor, IWithTimers
+internal sealed class PeerActor : UntypedActor, IWithTimers
 {
     // While the peer is disconnected, the actor keeps the unsent answers to that peer's forwarded client requests for this long. This is
     // longer than clients usually wait for an answer.

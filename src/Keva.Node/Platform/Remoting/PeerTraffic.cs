@@ -4,8 +4,7 @@ using Keva.Node.Health;
 namespace Keva.Node.Remoting;
 
 /// <summary>Counts the traffic with each peer. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerTraffic
+internal sealed class PeerTraffic
 {
     // The maximum number of peers that get counters. No cluster has this many nodes. Peer names come from other nodes and may be wrong, so
     // there must be a limit.
@@ -44,8 +43,7 @@ public sealed class PeerTraffic
 }
 
 /// <summary>The counters of one peer, over all of its connections. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerCounters
+internal sealed class PeerCounters
 {
     private long sentBytes;
     private long receivedBytes;

@@ -4,8 +4,7 @@ namespace Keva.Node.Remoting;
 /// The first eight bytes that each side sends. Their layout is the same in all versions: <c>KEVA</c>, the lowest and the highest protocol
 /// version that the side speaks, and two zero bytes that a reader ignores. Both sides then use the highest version that both speak.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Preface(byte LowestVersion, byte HighestVersion)
+internal readonly record struct Preface(byte LowestVersion, byte HighestVersion)
 {
     public const int Size = 8;
 

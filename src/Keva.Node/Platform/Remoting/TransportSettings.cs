@@ -3,8 +3,7 @@ using Keva.Node.Configuration.Layers;
 namespace Keva.Node.Remoting;
 
 /// <summary><c>transport</c>: the connections between nodes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransportSettings
+internal sealed record TransportSettings
 {
     /// <summary>The longest time for opening a connection. 10 ms to 1 min.</summary>
     public required TimeSpan ConnectTimeout { get; init; }

@@ -9,8 +9,7 @@ namespace Keva.Node.Security.Tls;
 /// The settings under <c>security</c>. Three of them name the files that enable TLS, both for users and between nodes. Set either all three
 /// or none of them. Another setting says whether requests need a token even before the first token exists.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SecuritySettings
+internal sealed record SecuritySettings
 {
     private const string IdentityPlaceholder = "{identity}";
 

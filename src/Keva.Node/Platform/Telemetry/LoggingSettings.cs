@@ -3,8 +3,7 @@ using Keva.Node.Configuration.Layers;
 namespace Keva.Node.Telemetry;
 
 /// <summary>The format of log lines.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum LogFormat
+internal enum LogFormat
 {
     /// <summary>Lines for people.</summary>
     Text,
@@ -14,8 +13,7 @@ public enum LogFormat
 }
 
 /// <summary>The settings under <c>logging</c>. They do not apply to an embedded node, because its host does the logging.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LoggingSettings
+internal sealed record LoggingSettings
 {
     /// <summary>The format of log lines.</summary>
     public required LogFormat Format { get; init; }

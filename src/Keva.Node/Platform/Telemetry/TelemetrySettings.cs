@@ -5,8 +5,7 @@ namespace Keva.Node.Telemetry;
 /// <summary>
 /// The settings under <c>telemetry</c>: what the node sends to programs that monitor it. <c>GET /metrics</c> needs no settings.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TelemetrySettings
+internal sealed record TelemetrySettings
 {
     /// <summary>
     /// The address to which the node sends metrics, traces and logs, with OpenTelemetry's protocol over HTTP. Null to send nothing.

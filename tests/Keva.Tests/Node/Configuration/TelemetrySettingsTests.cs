@@ -33,7 +33,7 @@ public sealed class TelemetrySettingsTests
     [Theory]
     [InlineData("text", LogFormat.Text)]
     [InlineData("json", LogFormat.Json)]
-    public void The_log_format_can_be_text_or_JSON(string word, LogFormat format) =>
+    internal void The_log_format_can_be_text_or_JSON(string word, LogFormat format) =>
         Assert.Equal(format, Load($"logging.format={word}").Settings!.Logging.Format);
 
     [Fact]

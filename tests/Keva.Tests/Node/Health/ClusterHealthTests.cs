@@ -31,7 +31,7 @@ public sealed class ClusterHealthTests
     [InlineData(DiskStalls)]
     [InlineData(LagsBehind)]
     [InlineData(Unknown)]
-    public void Only_voters_known_to_be_serving_count_towards_the_majority(MemberStanding standing)
+    internal void Only_voters_known_to_be_serving_count_towards_the_majority(MemberStanding standing)
     {
         var health = Of(Serves, Serves, standing);
 

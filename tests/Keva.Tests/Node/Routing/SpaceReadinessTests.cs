@@ -118,7 +118,7 @@ public sealed class SpaceReadinessTests
     [InlineData(false, MemberStanding.Serves, false)]
     [InlineData(true, MemberStanding.Silent, false)]
     [InlineData(true, MemberStanding.Serves, true)]
-    public void A_node_is_ready_only_when_every_leader_reports_the_node_as_serving(bool isReported, MemberStanding standing, bool isCut)
+    internal void A_node_is_ready_only_when_every_leader_reports_the_node_as_serving(bool isReported, MemberStanding standing, bool isCut)
     {
         var early = WithHealth(isReported, standing, isCut);
         var serving = WithHealth(isReported: true, MemberStanding.Serves, isCut: false);

@@ -137,7 +137,7 @@ public sealed class ConfigurationRequestTests
     [InlineData(ConfigurationRefusal.Stopping)]
     [InlineData(ConfigurationRefusal.DiskFull)]
     [InlineData(ConfigurationRefusal.Invalid)]
-    public void A_refusal_does_not_fail_a_request_while_another_attempt_is_unanswered(ConfigurationRefusal refusal)
+    internal void A_refusal_does_not_fail_a_request_while_another_attempt_is_unanswered(ConfigurationRefusal refusal)
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         follower.Do(driver => driver.RequestChange(7, WithoutThree));

@@ -16,7 +16,7 @@ public sealed class CompetingPreCandidatesTests
     [Theory]
     [InlineData(2, 3, RoleKind.Follower)]
     [InlineData(2, 1, RoleKind.PreCandidate)]
-    public void With_equal_logs_the_pre_candidate_with_the_lower_id_yields(int self, int other, RoleKind expected)
+    internal void With_equal_logs_the_pre_candidate_with_the_lower_id_yields(int self, int other, RoleKind expected)
     {
         var server = Asking(self);
         server.Receive(other, new PreVoteRequest(Four, Last));

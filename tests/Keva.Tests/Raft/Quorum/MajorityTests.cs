@@ -60,7 +60,7 @@ public sealed class MajorityTests
     [InlineData("++-.-", VoteResult.Pending)]
     [InlineData("++-+-", VoteResult.Won)]
     [InlineData("---..", VoteResult.Lost)]
-    public void An_election_is_won_by_a_majority_and_lost_when_a_majority_is_out_of_reach(string votes, VoteResult result)
+    internal void An_election_is_won_by_a_majority_and_lost_when_a_majority_is_out_of_reach(string votes, VoteResult result)
     {
         var configuration = ServerUnderTest.Voters([.. Enumerable.Range(1, votes.Length)]);
 
@@ -74,7 +74,7 @@ public sealed class MajorityTests
     [InlineData("+++--", VoteResult.Lost)]
     [InlineData("--+++", VoteResult.Lost)]
     [InlineData("-++-+", VoteResult.Won)]
-    public void Winning_a_joint_election_requires_both_majorities(string votes, VoteResult result)
+    internal void Winning_a_joint_election_requires_both_majorities(string votes, VoteResult result)
     {
         Assert.Equal(result, Majority.Count(Joint, id => VoteOf(votes, id)));
     }

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Keva.Tests.Serf.Wire;
 
 /// <summary>One entry of serf-vectors.json: bytes that real agents sent or accepted, and what they say.</summary>
-public sealed record SerfVector(string Name, string Transport, byte[] Bytes, byte[]? Key, JsonElement Decoded)
+internal sealed record SerfVector(string Name, string Transport, byte[] Bytes, byte[]? Key, JsonElement Decoded)
 {
     public static IReadOnlyDictionary<string, SerfVector> All { get; } = Load();
 

@@ -10,12 +10,10 @@ namespace Keva.Node.Gateway;
 /// message.
 /// </param>
 /// <param name="RetryAfterSeconds">The value of <c>Retry-After</c>; null if retrying soon is useless.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ErrorRow(int Status, string Code, int? RetryAfterSeconds = null);
+internal sealed record ErrorRow(int Status, string Code, int? RetryAfterSeconds = null);
 
 /// <summary>Gives each error its HTTP status. No other code knows these statuses.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ErrorMap
+internal static class ErrorMap
 {
     private static readonly ErrorRow[] Rows = BuildRows();
 

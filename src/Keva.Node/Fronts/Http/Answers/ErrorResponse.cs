@@ -7,8 +7,7 @@ using Microsoft.AspNetCore.Http;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>Writes <c>{"error":"one sentence","code":"…"}</c> with the status from <see cref="ErrorMap"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ErrorResponse
+internal static class ErrorResponse
 {
     public static ValueTask SendErrorAsync(this HttpExchange exchange, KevaFailure failure) =>
         SendAsync(exchange, ErrorMap.Of(failure.Error), failure, leaderUrl: null);

@@ -3,8 +3,7 @@ using Microsoft.Extensions.Primitives;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>The names of Keva's own response headers, and header values that never change.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class KevaHeaders
+internal static class KevaHeaders
 {
     /// <summary>The name of the node that answered.</summary>
     public const string Node = "Keva-Node";

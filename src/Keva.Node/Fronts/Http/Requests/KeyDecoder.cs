@@ -10,8 +10,7 @@ namespace Keva.Node.Gateway.Http;
 /// <summary>
 /// Converts the part of a URL that names a key into the key's bytes. Decodes percent-encoding exactly once, and rejects invalid input.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class KeyDecoder
+internal static class KeyDecoder
 {
     /// <summary>
     /// <c>%2F</c> becomes <c>/</c>, <c>%252F</c> becomes <c>%2F</c>, and <c>+</c> stays <c>+</c>. Dots and slashes have no special meaning.

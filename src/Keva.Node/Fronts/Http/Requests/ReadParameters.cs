@@ -5,8 +5,7 @@ using Keva.Node.Fronts.Http.Requests;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>Reads the query of a URL. If a parameter is unknown, the error names it: a misspelt parameter must not be ignored.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ReadParameters
+internal static class ReadParameters
 {
     private const int MaxQuotedLength = 64;
 

@@ -4,8 +4,7 @@ namespace Keva.Node.Gateway.Http;
 /// The request target as the client sent it (RFC 9112 §3.2), split into path and query. It is not decoded, because <c>%2F</c> and <c>/</c>
 /// would then be the same. It is not normalized, because a key may contain <c>.</c> or <c>..</c> as a path segment.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly struct RequestTarget
+internal readonly struct RequestTarget
 {
     private readonly string raw;
     private readonly int pathStart;

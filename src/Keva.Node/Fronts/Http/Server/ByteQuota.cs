@@ -3,8 +3,7 @@ using Keva.Raft;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>Limits the bytes that all requests together hold in memory. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ByteQuota(long limit)
+internal sealed class ByteQuota(long limit)
 {
     private long taken;
 

@@ -29,8 +29,7 @@ namespace Keva.Node.Gateway.Http;
 /// A request and its response. This class uses Kestrel's feature interfaces directly. The object lives as long as the connection, and is
 /// reused for each request on that connection. So a handler must not keep the object after its request has ended.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HttpExchange
+internal sealed class HttpExchange
 {
     private readonly NodeUsage usage;
     private readonly SharedLimit quota;

@@ -6,8 +6,7 @@ namespace Keva.Node.Gateway.Http;
 /// A path, and a handler for each of its methods. If the path ends with a name in braces, the route serves all paths that begin with the
 /// part before that name. The handler for GET also serves HEAD.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HttpRoute
+internal sealed class HttpRoute
 {
     private readonly (string Method, Func<HttpExchange, ValueTask> Handler)[] handlers;
 

@@ -5,8 +5,7 @@ using Keva.Node.Configuration.Layers;
 namespace Keva.Node.Gateway;
 
 /// <summary><c>http</c>: the HTTP interface for users.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HttpSettings
+internal sealed record HttpSettings
 {
     /// <summary>The node answers every request within this time. 10 ms to 10 min.</summary>
     public required TimeSpan RequestTimeout { get; init; }

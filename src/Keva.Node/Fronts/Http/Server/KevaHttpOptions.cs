@@ -3,8 +3,7 @@ using Keva.Node.Platform.Security;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>The address of a <see cref="KevaHttpServer"/>, and its limits.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KevaHttpOptions
+internal sealed record KevaHttpOptions
 {
     internal const string AnyHost = "*";
 

@@ -17,8 +17,7 @@ namespace Keva.Node.Gateway.Http;
 /// The HTTP interface of a node. Runs Kestrel alone, without a host, middleware or dependency injection. The configuration of an
 /// application that embeds the node does not affect this server.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KevaHttpServer : IAsyncDisposable
+internal sealed class KevaHttpServer : IAsyncDisposable
 {
     private const long MaxReserveBytes = 4 << 20;
 

@@ -1,8 +1,7 @@
 namespace Keva.Node.Access;
 
 /// <summary>Who may use a route if the cluster uses tokens.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RouteAccess
+internal enum RouteAccess
 {
     /// <summary>Everybody, because the route reveals nothing about the cluster.</summary>
     Anyone,

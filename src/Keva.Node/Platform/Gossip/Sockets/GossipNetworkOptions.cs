@@ -1,8 +1,7 @@
 namespace Keva.Node.Gossip.Sockets;
 
 /// <summary>Limits and timeouts of <see cref="SocketGossipNetwork"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GossipNetworkOptions
+internal sealed record GossipNetworkOptions
 {
     public static readonly GossipNetworkOptions Default = new();
 

@@ -11,8 +11,7 @@ namespace Keva.Node.Gossip.Sockets;
 /// Gossip over UDP and TCP, on the same port as all other traffic between nodes. If a TCP connection on that port speaks the gossip
 /// protocol, the port's listener hands the connection over to this class.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SocketGossipNetwork(GossipNetworkOptions? options = null) : IGossipNetwork
+internal sealed class SocketGossipNetwork(GossipNetworkOptions? options = null) : IGossipNetwork
 {
     private readonly GossipNetworkOptions options = options ?? GossipNetworkOptions.Default;
     private readonly CancellationTokenSource stopping = new();

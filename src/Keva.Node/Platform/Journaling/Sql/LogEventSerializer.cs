@@ -10,8 +10,7 @@ namespace Keva.Node.Journaling.Sql;
 /// Serializes an event of the log as a message of Akka.NET, for journals that store serialized messages. Little endian:
 /// <code>format : uint8 | kind : uint8 | sequence, first index, last index, term : int64 | payload | CRC-32C of all before : uint32</code>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LogEventSerializer(ExtendedActorSystem system) : Serializer(system)
+internal sealed class LogEventSerializer(ExtendedActorSystem system) : Serializer(system)
 {
     // The database stores this number with each event, so it must never change. Akka.NET reserves 0 to 40.
     private const int SerializerId = 7431;

@@ -3,8 +3,7 @@ using Keva.Node.Configuration.Layers;
 namespace Keva.Node.Journaling.Sql;
 
 /// <summary><c>journal.sql</c>: the database for the log if <c>journal.plugin = sql</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SqlJournalSettings
+internal sealed record SqlJournalSettings
 {
     /// <summary>The kind of database, by its name in linq2db; empty for an SQLite file in the working directory.</summary>
     public required string Provider { get; init; }

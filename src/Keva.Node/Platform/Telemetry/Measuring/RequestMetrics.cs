@@ -11,8 +11,7 @@ namespace Keva.Node.Gateway.Http;
 /// duration excludes the time that the client takes to read the answer, and any wait that the client requested. Counting allocates no
 /// memory.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RequestMetrics
+internal sealed class RequestMetrics
 {
     private const string DurationName = "keva_http_request_duration_seconds";
 

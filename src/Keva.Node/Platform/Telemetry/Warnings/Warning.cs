@@ -7,7 +7,7 @@ namespace Keva.Node.Telemetry.Warnings;
 /// <param name="Since">When the problem began.</param>
 /// <param name="Text">One or two sentences that say what is wrong, with numbers.</param>
 /// <param name="Hint">What the operator should check and do.</param>
-public sealed record Warning(string Code, DateTimeOffset Since, string Text, string Hint)
+internal sealed record Warning(string Code, DateTimeOffset Since, string Text, string Hint)
 {
     /// <summary>The broken links that the warning is about; null for other warnings.</summary>
     internal IReadOnlyList<DetourModel>? Detours { get; init; }

@@ -4,8 +4,7 @@ using Keva.Node.Configuration.Layers;
 namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>The settings under <c>warnings</c>: the thresholds at which the node gives warnings.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WarningSettings
+internal sealed record WarningSettings
 {
     /// <summary>A transaction of the journal that takes at least this long counts as slow. 1 ms to 1 min.</summary>
     public required TimeSpan SlowSync { get; init; }

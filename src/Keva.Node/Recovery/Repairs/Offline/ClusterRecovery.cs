@@ -25,8 +25,7 @@ namespace Keva.Node.Offline;
 /// (<see cref="SurvivorAdoption"/>). An operator rebuilds the other spaces.
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterRecovery
+internal sealed class ClusterRecovery
 {
     private ClusterRecovery(Survivor survivor, ClusterConfiguration configuration, EntryId start, StateMachine state)
     {

@@ -20,15 +20,13 @@ namespace Keva.Node.Offline;
 /// <param name="Node">A new node id.</param>
 /// <param name="Cluster">A new cluster id.</param>
 /// <param name="Time">The current time.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RestoredNode(string Name, NodeId Node, ClusterId Cluster, DateTimeOffset Time);
+internal sealed record RestoredNode(string Name, NodeId Node, ClusterId Cluster, DateTimeOffset Time);
 
 /// <summary>
 /// Creates the first node of a new cluster from a backup. The result is a working directory that contains the restored state and an empty
 /// log. The other nodes join this node and copy all data from it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterRestore
+internal sealed class ClusterRestore
 {
     // The restored state counts as the state after log entry 1. No node of the new cluster ever has an entry with this index in its log.
     private static readonly EntryId First = new(new LogIndex(1), new Term(1));

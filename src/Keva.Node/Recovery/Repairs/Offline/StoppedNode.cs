@@ -26,8 +26,7 @@ namespace Keva.Node.Offline;
 /// It reads the directory as a starting node would. If a node would refuse to start from the directory, this class refuses the directory,
 /// too.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoppedNode : IDisposable
+internal sealed class StoppedNode : IDisposable
 {
     private const int RecordsPerBatch = 1000;
 

@@ -5,8 +5,7 @@ using Keva.Raft.Membership;
 namespace Keva.Node.Offline;
 
 /// <summary>The role of a node in the latest configuration that it knows.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SurvivorRole
+internal enum SurvivorRole
 {
     /// <summary>The node votes. During a membership change, this includes a node that is a voter only in the old configuration.</summary>
     Voter,
@@ -28,8 +27,7 @@ public enum SurvivorRole
 /// <param name="LastEntry">The last entry in the node's log; <paramref name="LogStart"/> if the log is empty.</param>
 /// <param name="Checkpoint">The last entry in the node's checkpoint. All entries up to this one are committed.</param>
 /// <param name="CheckpointKeys">The number of keys in the checkpoint.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Survivor(
+internal sealed record Survivor(
     NodeId Node,
     string Name,
     ClusterId Cluster,

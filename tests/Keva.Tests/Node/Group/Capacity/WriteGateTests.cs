@@ -111,7 +111,7 @@ public sealed class WriteGateTests : IGatedLog
     [Theory]
     [InlineData(0, null)]
     [InlineData(1, ProposalRefusal.Busy)]
-    public void A_rename_passes_a_full_store_and_is_only_put_off_if_the_leader_lags_behind(int ahead, ProposalRefusal? refusal)
+    internal void A_rename_passes_a_full_store_and_is_only_put_off_if_the_leader_lags_behind(int ahead, ProposalRefusal? refusal)
     {
         Preload(3 * Limit);
         var guard = Condition.RevisionIs(Bytes("large"), store.State.Revision + ahead);

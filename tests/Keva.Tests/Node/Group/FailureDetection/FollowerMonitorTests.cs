@@ -63,7 +63,7 @@ public sealed class FollowerMonitorTests
     [Theory]
     [InlineData(JournalCondition.DiskFull, MemberStanding.DiskFull)]
     [InlineData(JournalCondition.DiskStalls, MemberStanding.DiskStalls)]
-    public void A_reported_disk_problem_takes_precedence_over_missed_heartbeats(JournalCondition condition, MemberStanding expected)
+    internal void A_reported_disk_problem_takes_precedence_over_missed_heartbeats(JournalCondition condition, MemberStanding expected)
     {
         After(TimeSpan.FromSeconds(10));
         reported = condition;

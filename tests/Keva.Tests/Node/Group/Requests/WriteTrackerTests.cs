@@ -266,7 +266,7 @@ public sealed class WriteTrackerTests
     [Theory]
     [InlineData(ProposalRefusal.Busy, KevaError.Busy)]
     [InlineData(ProposalRefusal.DiskFull, KevaError.DiskFull)]
-    public void Busy_and_DiskFull_refusals_are_returned_to_the_client(ProposalRefusal reason, KevaError expected)
+    internal void Busy_and_DiskFull_refusals_are_returned_to_the_client(ProposalRefusal reason, KevaError expected)
     {
         Lead(Leader, 1);
         tracker.Add(Set(), "alice", Start);

@@ -32,7 +32,7 @@ public sealed class SnapshotActorTests
     [Theory]
     [InlineData(StorageProblemKind.InputOutput)]
     [InlineData(StorageProblemKind.Corrupt)]
-    public void A_permanent_checkpoint_failure_stops_the_node(StorageProblemKind kind)
+    internal void A_permanent_checkpoint_failure_stops_the_node(StorageProblemKind kind)
     {
         Receive(new StorageProblem(kind, "the disk failed"));
 
@@ -44,7 +44,7 @@ public sealed class SnapshotActorTests
     [InlineData(StorageProblemKind.DiskFull)]
     [InlineData(StorageProblemKind.ReadOnly)]
     [InlineData(StorageProblemKind.Closed)]
-    public void A_transient_storage_error_fails_only_the_snapshot_transfer(StorageProblemKind kind)
+    internal void A_transient_storage_error_fails_only_the_snapshot_transfer(StorageProblemKind kind)
     {
         Receive(new StorageProblem(kind, "not now"));
 

@@ -214,7 +214,7 @@ public sealed class StoreActorTests
     [Theory]
     [InlineData(EntryKind.Command)]
     [InlineData(EntryKind.NoOperation)]
-    public void Each_entry_of_a_long_batch_counts_as_progress(EntryKind kind)
+    internal void Each_entry_of_a_long_batch_counts_as_progress(EntryKind kind)
     {
         var payload = kind == EntryKind.Command ? Write(1) : ReadOnlyMemory<byte>.Empty;
         LogEntry[] entries = [.. Enumerable.Range(1, 100).Select(index => new LogEntry(new LogIndex(index), new Term(1), kind, payload))];

@@ -30,7 +30,7 @@ public sealed class FramingTests
     [InlineData(244, ConnectionKind.Gossip)]
     [InlineData(0x16, ConnectionKind.Tls)]
     [InlineData((byte)'G', ConnectionKind.Unknown)]
-    public void The_first_byte_identifies_the_protocol(byte first, ConnectionKind kind)
+    internal void The_first_byte_identifies_the_protocol(byte first, ConnectionKind kind)
     {
         Assert.Equal(kind, FirstByte.Classify(first));
         Assert.Equal(kind == ConnectionKind.Peer, FirstByte.WhyRefused(first) is null);

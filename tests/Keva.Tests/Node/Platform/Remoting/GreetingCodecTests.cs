@@ -11,7 +11,7 @@ public sealed class GreetingCodecTests
     [InlineData(PeerLane.Control)]
     [InlineData(PeerLane.Bulk)]
     [InlineData(PeerLane.Actors)]
-    public void A_handshake_round_trips(PeerLane lane)
+    internal void A_handshake_round_trips(PeerLane lane)
     {
         foreach (var hello in new[] { Samples.Unformed, Samples.Formed })
         {

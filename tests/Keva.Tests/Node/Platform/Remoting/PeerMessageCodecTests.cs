@@ -142,7 +142,7 @@ public sealed class PeerMessageCodecTests
         AssertRefused(Samples.TypeOf<InstallSnapshotRequest>(), body, "add up");
     }
 
-    public static TheoryData<string, RaftMessage> Impossible => new()
+    public static TheoryData<string, object> Impossible => new()
     {
         { "the term is missing", new TimeoutNow(Term.Zero) },
         { "out of range: -1", new TimeoutNow(new Term(-1)) },
@@ -180,8 +180,8 @@ public sealed class PeerMessageCodecTests
 
     [Theory]
     [MemberData(nameof(Impossible), DisableDiscoveryEnumeration = true)]
-    public void A_message_with_impossible_field_values_is_refused(string expectedProblem, RaftMessage message) =>
-        AssertRefused(Samples.TypeOf(message), Samples.BodyOf(message), expectedProblem);
+    public void A_message_with_impossible_field_values_is_refused(string expectedProblem, object message) =>
+        AssertRefused(Samples.TypeOf((RaftMessage)message), Samples.BodyOf((RaftMessage)message), expectedProblem);
 
     [Fact]
     public void A_condition_report_with_term_zero_is_valid()

@@ -6,8 +6,7 @@ using Keva.Node.Gateway.Http;
 namespace Keva.Node.Gossip.Http;
 
 /// <summary>The routes with which operators use a node's gossip. They work even if the cluster has no leader.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class GossipRoutes
+internal static class GossipRoutes
 {
     public static IReadOnlyList<HttpRoute> Of(IGossipService gossip) =>
     [

@@ -3,7 +3,7 @@ using Keva.Store.Commands;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>The kinds of <see cref="JsonCommand"/>.</summary>
-public enum CommandVerb
+internal enum CommandVerb
 {
     Get,
     Set,
@@ -16,8 +16,7 @@ public enum CommandVerb
 /// <summary>A validated command of the JSON interface.</summary>
 /// <param name="Key">The key. For the command <c>list</c>, the prefix of the keys.</param>
 /// <param name="Value">The value; null if the command takes none. For an increment, the amount as the step has it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JsonCommand(CommandVerb Verb, byte[] Key, byte[]? Value)
+internal sealed record JsonCommand(CommandVerb Verb, byte[] Key, byte[]? Value)
 {
     /// <summary>The key expires after this many milliseconds; 0 for never.</summary>
     public long TimeToLive { get; init; }

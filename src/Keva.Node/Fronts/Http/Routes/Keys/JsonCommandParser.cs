@@ -16,8 +16,7 @@ namespace Keva.Node.Gateway.Http;
 /// A strict parser for commands such as <c>{"cmd":"set","key":"…","val":"…"}</c>. If a property is unknown, appears twice, is missing or
 /// has the wrong type, the error names it. The parser reads the input once, and always returns either a command or an error.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct JsonCommandParser
+internal ref struct JsonCommandParser
 {
     private const int MaxQuotedLength = 64;
 

@@ -97,7 +97,7 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
     [Fact]
     [Trait(Tier.Name, Tier.Quick)]
     public void Every_public_type_keeps_its_base_types_and_adds_no_member_to_implement() =>
-        Releases.AssertKept("types.txt", TypeList.Current());
+        Releases.AssertKept("types.txt", TypeList.Current(), mayHold: TypeList.IsOfInternalNodeType);
 
     private async Task AssertNodeIsAsItWasAsync(string? space, bool isSpread = false)
     {

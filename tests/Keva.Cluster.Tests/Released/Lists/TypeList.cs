@@ -18,6 +18,8 @@ internal static class TypeList
         "Keva.Node", "Keva.Raft", "Keva.Serf", "Keva.ServiceDiscovery", "Keva.Store",
     ];
 
+    private static readonly string[] NodeLibraries = ["Keva.Journal", "Keva.Node", "Keva.Raft", "Keva.Serf", "Keva.Store"];
+
     public static IEnumerable<string> Current()
     {
         var services = new ServiceCollection().AddKeva(new StartOptions())
@@ -28,6 +30,17 @@ internal static class TypeList
             .Where(type => !type.IsSpecialName)
             .SelectMany(LinesOf)
             .Concat(services);
+    }
+
+    /// <summary>
+    /// Whether the line is about a type of the node's libraries that is not public. Release 1.3.0 had hundreds of public types there that
+    /// no manual showed, and the changelog has one step for all of them. The analyzer reports each further type that ceases to be public.
+    /// </summary>
+    public static bool IsOfInternalNodeType(string line)
+    {
+        var name = line.Split(' ', ':', '[')[0];
+        return NodeLibraries.Any(library => name.StartsWith(library + ".", StringComparison.Ordinal))
+            && NodeLibraries.All(library => Assembly.Load(library).GetType(name) is not { IsVisible: true });
     }
 
     private static IEnumerable<string> LinesOf(Type type)

@@ -21,31 +21,48 @@ internal static class MessagePackExtent
     public static bool TryMeasure(ReadOnlyMemory<byte> bytes, out int length, int maxObjects = int.MaxValue)
     {
         length = 0;
-
-        // Count the objects that are still to come, instead of using recursion. So deeply nested objects cannot exhaust the stack.
-        for (long pending = 1; pending > 0; pending--)
+        var reader = new MessagePackReader(bytes);
+        try
         {
-            var rest = bytes.Span[length..];
-            if (rest is [var code, ..] && MessagePackCode.ToMessagePackType(code) is MessagePackType.Extension or MessagePackType.Unknown)
+            // Count the objects that are still to come, instead of using recursion. So deeply nested objects cannot exhaust the stack.
+            for (long pending = 1; pending > 0; pending--)
             {
-                throw new MalformedMessageException($"no value of the protocol begins with 0x{code:x2}");
-            }
+                if (reader.End || Advance(ref reader) is not { } children)
+                {
+                    return false;
+                }
 
-            if (MessagePackPrimitives.TryReadToken(rest, out var payload, out var children, out var header) != DecodeResult.Success
-                || header + payload > rest.Length)
-            {
-                length = 0;
-                return false;
-            }
-
-            length += header + (int)payload;
-            pending += children;
-            if (--maxObjects < 0)
-            {
-                throw new MalformedMessageException("the object contains too many other objects");
+                pending += children;
+                if (--maxObjects < 0)
+                {
+                    throw new MalformedMessageException("the object contains too many other objects");
+                }
             }
         }
+        catch (Exception e) when (e is EndOfStreamException or ArgumentOutOfRangeException or OverflowException)
+        {
+            // The library throws the last two exceptions for lengths of 2 GiB and more.
+            return false;
+        }
 
+        length = (int)reader.Consumed;
         return true;
+    }
+
+    /// <summary>Skips a simple value or a header. Returns the number of its children, or null if the header is incomplete.</summary>
+    private static long? Advance(ref MessagePackReader reader)
+    {
+        switch (reader.NextMessagePackType)
+        {
+            case MessagePackType.Array:
+                return reader.TryReadArrayHeader(out var elements) ? (uint)elements : null;
+            case MessagePackType.Map:
+                return reader.TryReadMapHeader(out var pairs) ? 2L * (uint)pairs : null;
+            case MessagePackType.Extension or MessagePackType.Unknown:
+                throw new MalformedMessageException($"no value of the protocol begins with 0x{reader.NextCode:x2}");
+            default:
+                reader.Skip();
+                return 0;
+        }
     }
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using System.Text.Unicode;
 using MessagePack;
@@ -13,32 +14,29 @@ internal ref struct WireReader
     /// <summary>Every field name in the protocol is shorter than this.</summary>
     private const int MaxKey = 32;
 
+    private readonly ReadOnlyMemory<byte> bytes;
+    private MessagePackReader reader;
+
     /// <summary>Checks that the object is complete. So no length or count in it can exceed the size of the input.</summary>
     public WireReader(ReadOnlyMemory<byte> bytes)
     {
         Measure(bytes);
-        Rest = bytes;
+        this.bytes = bytes;
+        reader = new MessagePackReader(bytes);
     }
 
-    private delegate DecodeResult TryRead<T>(ReadOnlySpan<byte> source, out T value, out int length)
-        where T : allows ref struct;
-
-    public ReadOnlyMemory<byte> Rest { get; private set; }
-
-    private readonly byte NextCode => Rest.IsEmpty ? throw new MalformedMessageException("a value is missing") : Rest.Span[0];
-
-    private readonly MessagePackType NextType => MessagePackCode.ToMessagePackType(NextCode);
+    public ReadOnlyMemory<byte> Rest => bytes[(int)reader.Consumed..];
 
     /// <summary>Returns the number of key-value pairs that follow.</summary>
-    public int ReadMap() => HasValue(MessagePackType.Map) ? Take<int>(MessagePackPrimitives.TryReadMapHeader) : 0;
+    public int ReadMap() => HasValue(MessagePackType.Map) ? reader.ReadMapHeader() : 0;
 
     /// <summary>Returns the number of elements that follow; null for nil.</summary>
-    public int? ReadArray() => HasValue(MessagePackType.Array) ? Take<int>(MessagePackPrimitives.TryReadArrayHeader) : null;
+    public int? ReadArray() => HasValue(MessagePackType.Array) ? reader.ReadArrayHeader() : null;
 
     /// <summary>Returns the name of a field. Returns an empty string if the name is too long to be a known one.</summary>
     public string ReadKey()
     {
-        var raw = TryReadNil() ? throw new MalformedMessageException("a field has no name") : ReadRawString();
+        var raw = reader.IsNil ? throw new MalformedMessageException("a field has no name") : ReadRawString();
         return raw.Length > MaxKey ? "" : Decode(raw);
     }
 
@@ -47,10 +45,9 @@ internal ref struct WireReader
     /// <summary>Reads a string that may contain any bytes. Bytes that are not UTF-8 are replaced.</summary>
     public string ReadLenientText() => Encoding.UTF8.GetString(ReadRawString());
 
-    public byte[]? ReadBytes() => NextType switch
+    public byte[]? ReadBytes() => reader.NextMessagePackType switch
     {
-        _ when TryReadNil() => null,
-        MessagePackType.Binary => Take<ReadOnlySpan<byte>>(MessagePackPrimitives.TryReadBinary).ToArray(),
+        MessagePackType.Nil or MessagePackType.Binary => reader.ReadBytes()?.ToArray(),
         MessagePackType.Array => ReadListOfBytes(),
         _ => ReadRawString().ToArray(),
     };
@@ -67,25 +64,14 @@ internal ref struct WireReader
 
     public long ReadInt64() => (long)ReadInteger(long.MinValue, long.MaxValue);
 
-    public bool ReadBool() =>
-        NextCode is 0 or 1 ? ReadByte() == 1 : HasValue(MessagePackType.Boolean) && Take<bool>(MessagePackPrimitives.TryReadBoolean);
+    public bool ReadBool() => reader.NextCode is 0 or 1 ? ReadByte() == 1 : HasValue(MessagePackType.Boolean) && reader.ReadBoolean();
 
-    public double ReadNumber() => NextType == MessagePackType.Float
-        ? Take<double>(MessagePackPrimitives.TryReadDouble)
-        : (double)ReadInteger(long.MinValue, ulong.MaxValue);
+    public double ReadNumber() =>
+        reader.NextMessagePackType == MessagePackType.Float ? reader.ReadDouble() : (double)ReadInteger(long.MinValue, ulong.MaxValue);
 
-    public bool TryReadNil()
-    {
-        if (NextCode != MessagePackCode.Nil)
-        {
-            return false;
-        }
+    public bool TryReadNil() => reader.TryReadNil();
 
-        Rest = Rest[1..];
-        return true;
-    }
-
-    public void Skip() => Rest = Rest[Measure(Rest)..];
+    public void Skip() => reader.ReadRaw(Measure(Rest));
 
     private static int Measure(ReadOnlyMemory<byte> value) =>
         MessagePackExtent.TryMeasure(value, out var length)
@@ -97,9 +83,9 @@ internal ref struct WireReader
 
     /// <summary>Returns true if a value of the expected type follows. Skips nil and returns false. Refuses all other types.</summary>
     private bool HasValue(MessagePackType expected) =>
-        NextType == expected || NextType == MessagePackType.Nil
-            ? !TryReadNil()
-            : throw new MalformedMessageException($"a value has the type {NextType} instead of {expected}");
+        reader.NextMessagePackType == expected || reader.IsNil
+            ? !reader.TryReadNil()
+            : throw new MalformedMessageException($"a value has the type {reader.NextMessagePackType} instead of {expected}");
 
     private Int128 ReadInteger(long min, ulong max)
     {
@@ -108,15 +94,13 @@ internal ref struct WireReader
             return 0;
         }
 
-        Int128 value = NextCode == MessagePackCode.UInt64
-            ? Take<ulong>(MessagePackPrimitives.TryReadUInt64)
-            : Take<long>(MessagePackPrimitives.TryReadInt64);
+        Int128 value = reader.NextCode == MessagePackCode.UInt64 ? reader.ReadUInt64() : reader.ReadInt64();
         return value >= min && value <= max ? value : throw new MalformedMessageException($"the number {value} is out of range");
     }
 
     private byte[] ReadListOfBytes()
     {
-        var list = new byte[Take<int>(MessagePackPrimitives.TryReadArrayHeader)];
+        var list = new byte[reader.ReadArrayHeader()];
         for (var i = 0; i < list.Length; i++)
         {
             list[i] = ReadByte();
@@ -125,18 +109,6 @@ internal ref struct WireReader
         return list;
     }
 
-    private ReadOnlySpan<byte> ReadRawString() =>
-        HasValue(MessagePackType.String) ? Take<ReadOnlySpan<byte>>(MessagePackPrimitives.TryReadStringSpan) : [];
-
-    private T Take<T>(TryRead<T> read)
-        where T : allows ref struct
-    {
-        if (read(Rest.Span, out var value, out var length) != DecodeResult.Success)
-        {
-            throw new MalformedMessageException("the message ends within a value");
-        }
-
-        Rest = Rest[length..];
-        return value;
-    }
+    // The input is one block of memory, so the first span is the whole string.
+    private ReadOnlySpan<byte> ReadRawString() => HasValue(MessagePackType.String) ? reader.ReadStringSequence()!.Value.FirstSpan : [];
 }

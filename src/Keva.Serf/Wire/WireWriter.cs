@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text;
 using MessagePack;
 
 namespace Keva.Serf.Wire;
@@ -10,12 +9,9 @@ namespace Keva.Serf.Wire;
 /// </summary>
 internal sealed class WireWriter
 {
-    /// <summary>The size of the longest number or header.</summary>
-    private const int MaxToken = 9;
-
     private readonly ArrayBufferWriter<byte> output = new(128);
 
-    private delegate bool TryWrite<in T>(Span<byte> destination, T value, out int length);
+    private delegate void WriteValue(ref MessagePackWriter writer);
 
     public byte[] ToArray() => output.WrittenSpan.ToArray();
 
@@ -29,40 +25,31 @@ internal sealed class WireWriter
         return this;
     }
 
-    public WireWriter Nil() => Byte(MessagePackCode.Nil);
+    public WireWriter Nil() => Write((ref writer) => writer.WriteNil());
 
-    public WireWriter Map(int count) => Write(MessagePackPrimitives.TryWriteMapHeader, count);
+    public WireWriter Map(int count) => Write((ref writer) => writer.WriteMapHeader(count));
 
-    public WireWriter Array(int count) => Write(MessagePackPrimitives.TryWriteArrayHeader, count);
+    public WireWriter Array(int count) => Write((ref writer) => writer.WriteArrayHeader(count));
 
     public WireWriter Key(string name) => Text(name);
 
-    public WireWriter Text(string text)
+    public WireWriter Text(string text) => Write((ref writer) => writer.Write(text));
+
+    public WireWriter Bytes(byte[]? bytes) => Write((ref writer) => writer.Write(bytes));
+
+    public WireWriter Bool(bool value) => Write((ref writer) => writer.Write(value));
+
+    public WireWriter Unsigned(ulong value) => Write((ref writer) => writer.Write(value));
+
+    public WireWriter Signed(long value) => Write((ref writer) => writer.Write(value));
+
+    public WireWriter Number(double value) => Write((ref writer) => writer.Write(value));
+
+    private WireWriter Write(WriteValue write)
     {
-        RawHeader(Encoding.UTF8.GetByteCount(text));
-        Encoding.UTF8.GetBytes(text, output);
-        return this;
-    }
-
-    public WireWriter Bytes(byte[]? bytes) => bytes is null ? Nil() : RawHeader(bytes.Length).Verbatim(bytes);
-
-    public WireWriter Bool(bool value) => Write(MessagePackPrimitives.TryWriteBoolean, value);
-
-    public WireWriter Unsigned(ulong value) => Write(MessagePackPrimitives.TryWriteUInt64, value);
-
-    public WireWriter Signed(long value) => Write(MessagePackPrimitives.TryWriteInt64, value);
-
-    public WireWriter Number(double value) => Write(MessagePackPrimitives.TryWriteDouble, value);
-
-    /// <summary>The "raw" type has the headers of today's strings, except for the header with an 8-bit length.</summary>
-    private WireWriter RawHeader(int length) => length is > MessagePackRange.MaxFixStringLength and <= byte.MaxValue
-        ? Verbatim([MessagePackCode.Str16, 0, (byte)length])
-        : Write(MessagePackPrimitives.TryWriteStringHeader, length);
-
-    private WireWriter Write<T>(TryWrite<T> write, T value)
-    {
-        write(output.GetSpan(MaxToken), value, out var length);
-        output.Advance(length);
+        var writer = new MessagePackWriter(output) { OldSpec = true };
+        write(ref writer);
+        writer.Flush();
         return this;
     }
 }

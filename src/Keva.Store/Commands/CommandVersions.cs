@@ -13,9 +13,6 @@ internal static class CommandVersions
     /// <summary>The lowest version at which a cluster serves. Lower versions occur only in old data.</summary>
     internal const int Floor = 16;
 
-    /// <summary>The lowest version that an operator may choose for a new cluster. Releases 0.3 to 0.5 form every cluster at it.</summary>
-    internal const int MinOfNewCluster = 6;
-
     /// <summary>The opt-in version that has <see cref="ConditionKind.Compare"/>.</summary>
     internal const int Comparisons = 8;
 

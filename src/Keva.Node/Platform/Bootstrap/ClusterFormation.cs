@@ -143,9 +143,8 @@ internal sealed class ClusterFormation
         return new ClusterId(id == 0 ? 1 : id);
     }
 
-    // Each founder computes the first configuration alone. If one founder runs an older release, the others must match its result.
-    private static int VersionWantedBy(PeerHello founder) =>
-        founder.WantedCommandVersion ?? Math.Min(CommandVersions.MinOfNewCluster, founder.CommandVersion);
+    // Each founder computes the first configuration alone. So all must take the version that each founder has announced.
+    private static int VersionWantedBy(PeerHello founder) => founder.WantedCommandVersion ?? CommandVersions.Floor;
 
     private bool OnMemberGreeting(PeerHello remote)
     {

@@ -15,6 +15,6 @@ internal sealed record ClusteringSettings
     internal static ClusteringSettings Bind(SettingsSection section) => new()
     {
         DownAfter = section.Duration("down-after", "5s", "1h"),
-        CommandVersion = (int)section.VersionOrLatest("command-version", CommandVersions.MinOfNewCluster, CommandVersions.Latest),
+        CommandVersion = (int)section.VersionOrLatest("command-version", CommandVersions.Floor, CommandVersions.Latest),
     };
 }

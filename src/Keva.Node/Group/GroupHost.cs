@@ -106,8 +106,7 @@ internal sealed class GroupHost : IDisposable
         Action<SpaceTable> publishSpaces)
     {
         var (server, configuration) = GroupActors.Recover(Log!, Checkpoint!, members.First, setup.Logger);
-        var raft = new RaftActorSetup(
-            identity, options, members.Rules, server, random, setup.Now, setup.Clock, setup.Logger, members.DownAfter, observer)
+        var raft = new RaftActorSetup(identity, options, members.Rules, server, random, setup.Now, setup.Clock, setup.Logger, observer)
         {
             Group = group,
             JournalBusyFor = setup.JournalBusyFor,

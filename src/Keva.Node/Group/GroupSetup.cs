@@ -2,6 +2,7 @@ using Akka.Actor;
 using Keva.Journal;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Node.Group.Consensus;
 using Keva.Node.Group.Feeds;
 using Keva.Node.Group.Membership;
 using Keva.Node.Group.Quarantines;
@@ -51,11 +52,8 @@ internal sealed record GroupSetup(
 /// <param name="Rules">The rules by which the leader adds and removes members by itself.</param>
 /// <param name="Listener">The actor that is notified of the group's members.</param>
 /// <param name="First">Returns the first configuration, if neither the journal nor the checkpoint contains one.</param>
-internal sealed record GroupMembership(MembershipSettings Rules, IActorRef Listener, Func<ClusterConfiguration> First)
+internal sealed record GroupMembership(IMembershipRules Rules, IActorRef Listener, Func<ClusterConfiguration> First)
 {
-    /// <summary>If a node is out of contact for this long, the application's actors on that node count as dead.</summary>
-    public TimeSpan DownAfter { get; init; }
-
     /// <summary>Protects the spaces; null in the group of a space.</summary>
     public IPlacementGuard? Guard { get; init; }
 }

@@ -43,8 +43,8 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
     private readonly RaftActorPorts ports;
     private readonly ClusterViewBuilder views;
     private readonly VersionFloor floor;
-    private readonly Autopilot autopilot;
-    private readonly OrderlyStop stop;
+    private readonly IAutopilot autopilot;
+    private readonly IOrderlyStop stop;
     private readonly WriteAdmission admission;
     private readonly RevisionStamper stamper;
     private readonly SuspendDetector suspendDetector;
@@ -109,13 +109,9 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
         var now = setup.Now();
         ticks = new TickCounter(
             options.TickInterval, options.SharesHeartbeats ? new TimeSpan(now.Ticks - (now.Ticks % options.TickInterval.Ticks)) : now);
-        autopilot = new Autopilot(driver, floor, setup.Membership, setup.Self, setup.DownAfter)
-        {
-            IsNeededBySpace = member => setup.Guard?.IsNeeded(driver, member) == true,
-            HasCapacity = admission.Capacity.HasCapacityToVote,
-            IsStopping = IsStopping,
-        };
-        stop = new OrderlyStop(driver, options, setup.Membership, connected);
+        var facts = new MemberFacts(IsNeededBySpace, admission.Capacity.HasCapacityToVote, IsStopping);
+        autopilot = setup.Membership.CreateAutopilot(driver, floor, setup.Self, facts);
+        stop = setup.Membership.CreateStop(driver, options, connected);
         suspendDetector = new SuspendDetector(setup.Clock, setup.Now, options.LeaseTime);
 
         // Request ids start at a random number. Otherwise, after a restart, this node could mistake a late answer to an old request for the
@@ -208,6 +204,8 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
 
     private bool IsStopping(NodeId member) =>
         member == setup.Self ? stop.IsAnnounced(setup.Now()) : health.IsStopping(member, setup.Now());
+
+    private bool IsNeededBySpace(NodeId member) => setup.Guard?.IsNeeded(driver, member) == true;
 
     private bool HoldsReads() => admission.IsExpiring;
 
@@ -573,18 +571,16 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
 /// <param name="Random">The source of random election timeouts.</param>
 /// <param name="Now">Returns the monotonic time.</param>
 /// <param name="Clock">The time of day, for records that expire.</param>
-/// <param name="DownAfter">If a node is out of contact for this long, the application's actors on that node count as dead.</param>
 /// <param name="Observer">Inspects the driver, for example in the simulator; may be null.</param>
 internal sealed record RaftActorSetup(
     ClusterIdentity Identity,
     RaftOptions Options,
-    MembershipSettings Membership,
+    IMembershipRules Membership,
     RecoveredServer Server,
     Random Random,
     Func<TimeSpan> Now,
     TimeProvider Clock,
     ILogger Logger,
-    TimeSpan DownAfter,
     INodeObserver? Observer = null)
 {
     public NodeId Self => Identity.Self;

@@ -1,6 +1,7 @@
 using Keva.Node.Clustering;
 using Keva.Node.Consensus;
 using Keva.Node.Gossip;
+using Keva.Node.Group.Consensus;
 using Keva.Node.Membership;
 using Keva.Raft;
 using Keva.Raft.Driver;
@@ -19,7 +20,8 @@ namespace Keva.Node.Group.Membership;
 /// <param name="settings">The rules by which the leader adds and removes members.</param>
 /// <param name="self">This node.</param>
 /// <param name="downAfter">How long a node may be without contact before its application's actors are considered dead.</param>
-internal sealed class Autopilot(RaftDriver driver, VersionFloor floor, MembershipSettings settings, NodeId self, TimeSpan downAfter)
+internal sealed class Autopilot(
+    RaftDriver driver, VersionFloor floor, MembershipSettings settings, NodeId self, MemberFacts facts, TimeSpan downAfter) : IAutopilot
 {
     private readonly MembershipPolicy members = new(settings, self);
     private readonly ActorClusterPolicy actorSystems = new(downAfter);
@@ -27,21 +29,6 @@ internal sealed class Autopilot(RaftDriver driver, VersionFloor floor, Membershi
     private readonly Dictionary<NodeId, string> zones = [];
     private IReadOnlyList<GossipPeer>? knownCandidates;
 
-    /// <inheritdoc cref="AutopilotState.IsNeededBySpace"/>
-    public required Func<NodeId, bool> IsNeededBySpace { get; init; }
-
-    /// <inheritdoc cref="AutopilotState.HasCapacity"/>
-    public required Func<NodeId, bool> HasCapacity { get; init; }
-
-    /// <inheritdoc cref="AutopilotState.IsStopping"/>
-    public required Func<NodeId, bool> IsStopping { get; init; }
-
-    /// <summary>If this node leads, begins the next change. Returns that change if operators should hear of it.</summary>
-    /// <param name="connected">The nodes that answer.</param>
-    /// <param name="candidates">The nodes of this cluster known through gossip.</param>
-    /// <param name="actorCluster">The Akka cluster; null if nothing is known about it yet.</param>
-    /// <param name="wantedCommands">The version of log commands that the cluster should move to.</param>
-    /// <param name="now">Monotonic time.</param>
     public ConfigurationChange? Decide(
         IReadOnlyDictionary<NodeId, PeerConnected> connected,
         IReadOnlyList<GossipPeer> candidates,
@@ -91,9 +78,9 @@ internal sealed class Autopilot(RaftDriver driver, VersionFloor floor, Membershi
         var followers = core.Followers.ToDictionary(follower => follower.Id);
         var state = new AutopilotState(core.Configuration, core.Log.LastIndex, candidates, followers, connected.ContainsKey, now)
         {
-            IsNeededBySpace = IsNeededBySpace,
-            HasCapacity = HasCapacity,
-            IsStopping = IsStopping,
+            IsNeededBySpace = facts.IsNeededBySpace,
+            HasCapacity = facts.HasCapacity,
+            IsStopping = facts.IsStopping,
             Zones = zones,
             CanMoveVotes = core.DemotesVoters,
         };

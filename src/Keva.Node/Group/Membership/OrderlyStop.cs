@@ -1,5 +1,6 @@
 using Keva.Node.Consensus;
 using Keva.Node.Gossip;
+using Keva.Node.Group.Consensus;
 using Keva.Node.Membership;
 using Keva.Raft;
 using Keva.Raft.Driver;
@@ -15,6 +16,7 @@ namespace Keva.Node.Group.Membership;
 /// <param name="connected">The nodes that answer.</param>
 internal sealed class OrderlyStop(
     RaftDriver driver, RaftOptions options, MembershipSettings settings, IReadOnlyDictionary<NodeId, PeerConnected> connected)
+    : IOrderlyStop
 {
     /// <summary>A voter waits at most this long for a new node to catch up.</summary>
     public static readonly TimeSpan MaxWaitForSuccessor = TimeSpan.FromSeconds(4);
@@ -33,13 +35,10 @@ internal sealed class OrderlyStop(
 
     private RaftCore Core => driver.Core;
 
-    /// <summary>Whether the leader of group 0 should know that this node stops.</summary>
     public bool IsAnnounced(TimeSpan now) => Core.DemotesVoters && (driver.IsStopping || now < announcedUntil);
 
     public void Announce(TimeSpan now) => announcedUntil = now + AnnouncementLifetime;
 
-    /// <param name="peers">The nodes of this cluster known through gossip.</param>
-    /// <param name="timeLimit">How long the node has for its whole stop. Half of that time is kept for the leadership.</param>
     public void Begin(IReadOnlyList<GossipPeer> peers, TimeSpan timeLimit, TimeSpan now)
     {
         begunAt = now;
@@ -48,7 +47,6 @@ internal sealed class OrderlyStop(
         StopUnlessVoteMoves(peers, now);
     }
 
-    /// <summary>Call this for each tick after <see cref="Begin"/>. Returns whether the node may end.</summary>
     public bool Tick(IReadOnlyList<GossipPeer> peers, TimeSpan now)
     {
         if (!driver.IsStopping)

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Serialization;
+using Keva.Node.Placement.Replicas;
 using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Layouts;
@@ -15,12 +16,6 @@ namespace Keva.Node.Placement.Backups;
 internal sealed record BackupSpace(
     string Prefix, uint Group, long LastTerm, long LastIndex, [property: JsonPropertyName("missing")] bool IsMissing)
 {
-    /// <summary>The longest prefix of a space.</summary>
-    public const int MaxPrefixBytes = 256;
-
-    /// <summary>The maximum number of spaces in a cluster. For each space, its members run a Raft group with its own checkpoint.</summary>
-    public const int MaxCount = 100;
-
     /// <summary>How many replicas the group should have; 0 for the default.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Replicas { get; init; }
@@ -45,13 +40,14 @@ internal sealed record BackupSpace(
     /// <summary>Whether a cluster can have these spaces: they are in the order of their prefixes, and none contains another one.</summary>
     public static bool AreValid(IReadOnlyList<BackupSpace?> spaces)
     {
-        if (spaces.Count > MaxCount || spaces.Any(space => space is not { Prefix: [.., '/'], LastTerm: >= 0, LastIndex: >= 0 }))
+        if (spaces.Count > SpaceOperations.MaxSpaces
+            || spaces.Any(space => space is not { Prefix: [.., '/'], LastTerm: >= 0, LastIndex: >= 0 }))
         {
             return false;
         }
 
         var prefixes = spaces.Select(space => Encoding.UTF8.GetBytes(space!.Prefix)).ToArray();
-        return prefixes.All(prefix => prefix.Length <= MaxPrefixBytes)
+        return prefixes.All(prefix => prefix.Length <= SpaceOperations.MaxPrefixBytes)
             && prefixes.Zip(prefixes.Skip(1))
                 .All(pair => pair.First.SequenceCompareTo(pair.Second) < 0 && !pair.Second.StartsWith(pair.First));
     }

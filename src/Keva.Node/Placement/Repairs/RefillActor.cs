@@ -14,12 +14,6 @@ using Keva.Store;
 
 namespace Keva.Node.Placement.Repairs;
 
-/// <summary>This node's replica of a space that has lost its majority.</summary>
-/// <param name="Space">The former space.</param>
-/// <param name="Checkpoints">The replica's checkpoint.</param>
-/// <param name="Log">The replica's log; null if the replica has not run since the node started.</param>
-internal sealed record RefillOrigin(Space Space, ICheckpointStore Checkpoints, RecoveredLog? Log);
-
 /// <summary>
 /// Prepares the first checkpoint of a space that has a <see cref="SpaceRefill"/>. For a rebuilt space, this actor copies the state of the
 /// former replica, and then deletes that replica's log. For a restored space, it hands the checkpoint to the request that brings the

@@ -13,10 +13,6 @@ internal static class ReplacedReplica
 {
     public static string FileNameOf(uint group) => FormattableString.Invariant($"replaced-group-{group}.backup");
 
-    /// <summary>Whether a rebuild or a restore has given the space a new group. Only such a group begins at no entry of group 0.</summary>
-    public static bool IsReplaced(Space space, SpaceTable table) =>
-        table.Named(space.Name) is { Start.Index: 0 } successor && successor.Group != space.Group;
-
     public static BackupDescription Describe(Space space, StoredGroup replica, SpaceTable table, ClusterView view, DateTimeOffset now)
     {
         var groups = table.All.Select(one => one.Name == space.Name

@@ -41,7 +41,7 @@ internal sealed class HostedSpace(SpaceChanged change, IActorRef remote, Cluster
     /// <summary>Set once the replica has loaded its data.</summary>
     public ReplicaLoaded? Loaded { get; set; }
 
-    /// <summary>The <see cref="RefillActor"/>, while this node prepares the first replica of the space.</summary>
+    /// <summary>The actor for the refill, while this node prepares the first replica of the space.</summary>
     public IActorRef? Refiller { get; set; }
 
     /// <summary>The log of the former space's replica, until the <see cref="Refiller"/> has it.</summary>

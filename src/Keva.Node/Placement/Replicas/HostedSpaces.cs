@@ -210,8 +210,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         }
         else
         {
-            var checkpoint = CheckpointsOf(space.Group);
-            var props = ActorProps.Create(() => new SetAsideActor(setup, space, checkpoint, message.Log));
+            var props = setup.Workers.SetAside(setup, space, CheckpointsOf(space.Group), message.Log);
             ending.Add(context.Watch(context.ActorOf(props, NameOf("aside", space))), space);
         }
     }
@@ -269,7 +268,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         var isOrigin = SuccessorOf(group) is not null;
         if (host.Replica is { } replica)
         {
-            replica.Tell(isOrigin || ReplacedReplica.IsReplaced(host.Space, table) ? RetireReplica.Instance : SpaceDropped.Instance);
+            replica.Tell(isOrigin || IsReplaced(host.Space) ? RetireReplica.Instance : SpaceDropped.Instance);
             ending.Add(replica, host.Space);
         }
         else if (host.Refiller is { } refiller)
@@ -339,10 +338,12 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
             var target = CheckpointsOf(host.Space.Group);
             var origin = refill.Origin is { } former ? new RefillOrigin(former, CheckpointsOf(former.Group), host.OriginLog) : null;
             host.OriginLog = null;
-            host.Refiller =
-                context.ActorOf(ActorProps.Create(() => new RefillActor(setup, space, target, origin)), NameOf("refill", space));
+            host.Refiller = context.ActorOf(setup.Workers.Refill(setup, space, target, origin), NameOf("refill", space));
         }
     }
+
+    /// <summary>Whether a rebuild or a restore has given the space a new group. Only such a group begins at no entry of group 0.</summary>
+    private bool IsReplaced(Space space) => table.Named(space.Name) is { Start.Index: 0 } successor && successor.Group != space.Group;
 
     private ICheckpointStore CheckpointsOf(uint group) =>
         checkpoints.TryGetValue(group, out var open) ? open : checkpoints[group] = setup.OpenCheckpoints(new GroupId(group));

@@ -38,7 +38,7 @@ internal sealed record ReplicaLoaded(SpaceRoute Route, bool IsComplete, Func<Spa
 /// <summary>Another member has reported the status of a space.</summary>
 internal sealed record StatusReported(uint Group, SpaceStatus Status);
 
-/// <summary>Asks a replica to start an <see cref="InspectionActor"/>.</summary>
+/// <summary>Asks a replica to start an inspection (<see cref="IReplicaWorkers.Inspection"/>).</summary>
 internal sealed record InspectReplica
 {
     public static readonly InspectReplica Instance = new();

@@ -22,9 +22,11 @@ namespace Keva.Node.Placement.Replicas;
 /// <param name="clock">Measures the timeout while waiting for a space to be created or deleted.</param>
 internal sealed class SpaceOperations(IKeyStore cluster, IKeyStore store, SpaceDirectory directory, TimeProvider clock)
 {
-    public const int MaxPrefixBytes = BackupSpace.MaxPrefixBytes;
+    /// <summary>The longest prefix of a space.</summary>
+    public const int MaxPrefixBytes = 256;
 
-    public const int MaxSpaces = BackupSpace.MaxCount;
+    /// <summary>The maximum number of spaces in a cluster. For each space, its members run a Raft group with its own checkpoint.</summary>
+    public const int MaxSpaces = 100;
 
     public static readonly KevaFailure NoSuchSpace = new(KevaError.NotFound, "There is no such space. GET /v1/spaces lists them.");
 

@@ -156,11 +156,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     {
         if (!teardown.HasStarted)
         {
-            var node = setup.Identity.Self;
-            var space = reconciler.Space;
-            var consensus = host.Actors!.Consensus;
-            var requester = Sender;
-            Context.ActorOf(ActorProps.Create(() => new InspectionActor(node, space, consensus, checkpoints, requester)));
+            Context.ActorOf(setup.Workers.Inspection(setup, reconciler.Space, host.Actors!.Consensus, checkpoints, Sender));
         }
     }
 
@@ -184,11 +180,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         if (snapshots is null)
         {
             var serving = new KeyValueService(host.Gateway, views, setup.Gateway.RequestTimeout, setup.Clock);
-            var node = setup.Identity.Self;
-            var replica = new ReplicaSnapshots(serving, host.Actors!.Store, checkpoints, setup.Clock);
-            var firstNumber = setup.Random.NextInt64(long.MaxValue / 2);
-            var props = ActorProps.Create(() => new SpaceSnapshotsActor(node, replica.OpenAsync, setup.Now, firstNumber));
-            snapshots = Context.ActorOf(props, "backups");
+            snapshots = Context.ActorOf(setup.Workers.Snapshots(setup, serving, host.Actors!.Store, checkpoints), "backups");
         }
 
         return snapshots;

@@ -4,6 +4,7 @@ using Keva.Node.Consensus;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group;
+using Keva.Node.Group.Consensus;
 using Keva.Node.Hosting;
 using Keva.Node.Membership;
 using Keva.Node.Routing;
@@ -16,7 +17,8 @@ namespace Keva.Node.Placement.Replicas;
 /// <summary>What all replicas of spaces on a node have in common.</summary>
 /// <param name="Identity">This node and its cluster.</param>
 /// <param name="Raft">The settings of consensus.</param>
-/// <param name="Membership">The settings for the members of the cluster.</param>
+/// <param name="Membership">Decides about the members of a space's Raft group.</param>
+/// <param name="Workers">Creates the actors that work on a replica for a backup or a repair.</param>
 /// <param name="Gateway">The settings of the gateway.</param>
 /// <param name="OpenCheckpoints">Opens the checkpoint file of a Raft group.</param>
 /// <param name="JournalActor">The actor that keeps the logs of all groups.</param>
@@ -29,7 +31,8 @@ internal sealed record SpaceReplicaSetup(
     ClusterIdentity Identity,
     GroupSetup Groups,
     RaftOptions Raft,
-    MembershipSettings Membership,
+    IMembershipRules Membership,
+    IReplicaWorkers Workers,
     GatewayOptions Gateway,
     Func<GroupId, ICheckpointStore> OpenCheckpoints,
     IActorRef JournalActor,

@@ -18,11 +18,10 @@ internal static class CompactionFloor
 
     /// <summary>The transaction's condition holds if the floor is that high already. The floor then stays as it is.</summary>
     /// <param name="revision">At least 1.</param>
-    /// <param name="commandVersion">Below <see cref="CommandVersions.Compaction"/>, the change takes a revision.</param>
-    public static Transaction RaiseTo(long revision, int commandVersion) => new(
+    public static Transaction RaiseTo(long revision) => new(
         [Condition.Compare(SystemKeys.Floor, CompareTarget.Value, CompareOperator.Greater, 0, ValueOf(revision - 1))],
         [],
-        [new(commandVersion >= CommandVersions.Compaction ? StepKind.Compact : StepKind.Set, SystemKeys.Floor, ValueOf(revision))]);
+        [new(StepKind.Compact, SystemKeys.Floor, ValueOf(revision))]);
 
     private static byte[] ValueOf(long revision)
     {

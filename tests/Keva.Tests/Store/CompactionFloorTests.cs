@@ -8,11 +8,11 @@ public sealed class CompactionFloorTests
 {
     private readonly StateMachine state = new();
 
+    // Up to command version 12, the log had a plain set instead.
     [Theory]
-    [InlineData(CommandVersions.Ranges, 5)]
-    [InlineData(CommandVersions.OneOrder, 5)]
-    [InlineData(CommandVersions.Compaction, 3)]
-    public void A_compaction_never_lowers_the_floor_and_takes_a_revision_only_in_older_versions(int version, long revisionAfter)
+    [InlineData(StepKind.Set, 5)]
+    [InlineData(StepKind.Compact, 3)]
+    public void A_compaction_never_lowers_the_floor_and_takes_a_revision_only_in_old_logs(StepKind kind, long revisionAfter)
     {
         for (var i = 0; i < 3; i++)
         {
@@ -21,7 +21,8 @@ public sealed class CompactionFloorTests
 
         foreach (var revision in (long[])[2, 3, 3, 1])
         {
-            Assert.InRange(CommandVersions.Of(Apply(CompactionFloor.RaiseTo(revision, version)).Kind), CommandVersions.First, version);
+            var raise = CompactionFloor.RaiseTo(revision);
+            Apply(raise with { Else = [raise.Else[0] with { Kind = kind }] });
         }
 
         Assert.True(state.TryGet(SystemKeys.Floor.Span, out var floor));
@@ -32,7 +33,7 @@ public sealed class CompactionFloorTests
     [Fact]
     public void A_compaction_gives_an_empty_store_its_first_revision()
     {
-        Assert.Equal(1, Apply(CompactionFloor.RaiseTo(1, CommandVersions.Compaction)).Revision);
+        Assert.Equal(1, Apply(CompactionFloor.RaiseTo(1)).Revision);
         state.CheckInvariants();
     }
 

@@ -1,14 +1,13 @@
 using Keva.Cli.Commands.Cluster;
 using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Raft.Messages;
+using Keva.Store.Commands;
 
 namespace Keva.Cli.Commands.Restarts;
 
 /// <summary>Decides from the cluster's status when a node may stop, and when its restart is over.</summary>
 internal static class RestartRules
 {
-    private const int MinCommandVersion = 16;
-
     /// <summary>Returns null if every Raft group keeps its majority without the node.</summary>
     public static string? FindReasonNotToStop(ClusterStatusReport report, string node)
     {
@@ -21,7 +20,7 @@ internal static class RestartRules
     }
 
     /// <summary>Returns null if a node of this release would serve beside the running nodes.</summary>
-    public static string? FindReasonToRaiseVersion(ClusterStatusReport report) => report.Seen.CommandVersion < MinCommandVersion
+    public static string? FindReasonToRaiseVersion(ClusterStatusReport report) => report.Seen.CommandVersion < CommandVersions.Floor
         ? FormattableString.Invariant($"the cluster's command version is {report.Seen.CommandVersion}, which is too low for this release. ")
             + "First run 'keva cluster upgrade', while all nodes run release 1.3.0"
         : null;

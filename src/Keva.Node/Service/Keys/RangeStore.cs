@@ -65,7 +65,7 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Fu
 
     public async Task<RangeOutcome> CompactAsync(long revision)
     {
-        var outcome = await cluster.TransactAsync(CompactionFloor.RaiseTo(Math.Max(revision, 1), cluster.View.CommandVersion));
+        var outcome = await cluster.TransactAsync(CompactionFloor.RaiseTo(Math.Max(revision, 1)));
         return new RangeOutcome(outcome.Error ?? (outcome.Transaction!.Succeeded ? Compacted : null), Revision: outcome.Revision);
     }
 

@@ -57,10 +57,8 @@ public sealed class StepFormTests
         }
     }
 
-    // A new row can raise this version. Users must learn of that, because they then cannot go back to an older release.
+    // A new row can raise this version. But only 'keva cluster upgrade' may end the way back to an older release.
     [Fact]
-    public void The_upgrade_guide_names_the_automatically_enabled_command_version() => Assert.Contains(
-        $"command version is {CommandVersions.Automatic}",
-        File.ReadAllText(Repository.PathOf("docs", "reference/EARLIER-RELEASES.md")),
-        StringComparison.Ordinal);
+    public void No_step_raises_the_command_version_of_a_serving_cluster_by_itself() =>
+        Assert.InRange(CommandVersions.Automatic, CommandVersions.First, CommandVersions.Floor);
 }

@@ -6,7 +6,7 @@ namespace Keva.Serf;
 /// An output of a <see cref="SerfNode"/>: an action that the node's caller must perform, or information that the caller may want. Process
 /// outputs in the order in which they are returned.
 /// </summary>
-internal abstract record SerfOutput;
+internal closed record SerfOutput;
 
 internal sealed record SendDatagram(IPEndPoint To, byte[] Bytes) : SerfOutput;
 

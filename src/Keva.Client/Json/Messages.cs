@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Keva.Client.Json;
 
 /// <summary>A value in JSON: as text if it is UTF-8, otherwise in base64.</summary>
-internal abstract record ValueMessage
+internal closed record ValueMessage
 {
     [JsonConverter(typeof(TextBytesConverter))]
     public byte[]? Val { get; init; }

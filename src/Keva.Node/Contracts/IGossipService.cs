@@ -92,7 +92,7 @@ public sealed record GossipJoinOutcome(int Contacted, IReadOnlyList<GossipJoinFa
 public sealed record GossipJoinFailure(string Address, string Reason);
 
 /// <summary>One item in the stream of a query's results: an acknowledgement, an answer, or the end of the query.</summary>
-public abstract record QueryProgress;
+public closed record QueryProgress;
 
 /// <summary>The node named in <c>From</c> has received the query.</summary>
 public sealed record QueryAcknowledgement(string From) : QueryProgress;
@@ -103,7 +103,7 @@ public sealed record QueryAnswer(string From, ReadOnlyMemory<byte> Payload) : Qu
 public sealed record QueryEnded(int Acknowledgements, int Answers) : QueryProgress;
 
 /// <summary>A notification for subscribers, such as a membership change, a user event or a query.</summary>
-public abstract record GossipNews;
+public closed record GossipNews;
 
 public sealed record MemberNews(MemberEventKind Kind, Member Member) : GossipNews;
 

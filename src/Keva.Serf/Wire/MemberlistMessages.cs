@@ -1,7 +1,7 @@
 namespace Keva.Serf.Wire;
 
 /// <summary>A message of memberlist. Its fields are described in memberlist 0.2.2, net.go.</summary>
-internal abstract record MemberlistMessage;
+internal closed record MemberlistMessage;
 
 /// <summary>
 /// Asks the node <paramref name="Node"/> for an acknowledgement. The acknowledgement goes to the source address if there is one.

@@ -1,7 +1,7 @@
 namespace Keva.Serf.Wire;
 
 /// <summary>A message of the Serf layer. Its fields are described in serf 0.9.4, messages.go.</summary>
-internal abstract record SerfMessage;
+internal closed record SerfMessage;
 
 internal sealed record LeaveIntent(ulong LamportTime, string Node, bool Prune) : SerfMessage;
 

@@ -13,7 +13,7 @@ internal sealed record MovedSessions(string Group, IReadOnlyList<UInt128> Sessio
 /// What a <see cref="StepKind.ChangeLayout"/> does. A change that comes too late is refused with
 /// <see cref="TransactionRefusal.LayoutChanged"/>, so any change may be repeated or delayed.
 /// </summary>
-internal abstract record LayoutChange
+internal closed record LayoutChange
 {
     public TransactionStep ToStep() => new(StepKind.ChangeLayout, SystemKeys.Layout, LayoutCodec.Encode(this));
 

@@ -17,7 +17,7 @@ internal readonly record struct RevisionFilter(long Min, long Max)
 }
 
 /// <summary>A step of a <see cref="RangeTransaction"/>.</summary>
-internal abstract record RangeStep
+internal closed record RangeStep
 {
     /// <summary>Counts the keys of an interval, and returns those that pass the filters.</summary>
     public sealed record Get(KeyInterval Keys) : RangeStep

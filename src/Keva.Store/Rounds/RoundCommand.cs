@@ -6,7 +6,7 @@ namespace Keva.Store.Rounds;
 /// What a <see cref="StepKind.Round"/> does. A round is a two-phase commit of a batch of transactions. Group 0 decides, and the spaces and
 /// parts are the participants. Any of these commands may be repeated or delayed.
 /// </summary>
-internal abstract record RoundCommand
+internal closed record RoundCommand
 {
     /// <summary>Returns null if the transaction is another command, or is malformed.</summary>
     public static RoundCommand? In(Transaction transaction) =>

@@ -4,7 +4,7 @@ using Keva.Store.Layouts;
 namespace Keva.Store.Versions;
 
 /// <summary>What a <see cref="StepKind.ChangeVersions"/> does. The fields are those of a <see cref="FieldWriter"/>.</summary>
-internal abstract record VersionCommand
+internal closed record VersionCommand
 {
     private enum Kind
     {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Keva.Cli.Commands.Backups;
 using Keva.Cli.Commands.Gossip;
@@ -125,6 +124,5 @@ internal sealed class RepairText(IReadOnlyList<string> backupPaths)
             $"add --backup with a backup that has {NameOf(group)}. Or give up its keys: keva space "
             + (hasLayout ? $"rebuild {ShellWords.Quote(group)} --empty" : $"delete {ShellWords.Quote(group)} --force --yes"),
         RepairStep.Wait { Until: var until } => $"wait until {until}",
-        _ => throw new UnreachableException($"the step {step} has no sentence"),
     };
 }

@@ -3,7 +3,7 @@ using Keva.Node.Gateway;
 namespace Keva.Node.Contracts;
 
 /// <summary>Asks a member about the files in its own backup directory. The member never passes the request on.</summary>
-internal abstract record BackupFileRequest;
+internal closed record BackupFileRequest;
 
 /// <param name="From">Leaves out the backups with a lower number, and their change files.</param>
 internal sealed record ListBackupFiles(long From) : BackupFileRequest;

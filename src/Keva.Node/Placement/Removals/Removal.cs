@@ -12,7 +12,7 @@ using Keva.Store.Commands;
 namespace Keva.Node.Placement.Removals;
 
 /// <summary>What a <see cref="Removal"/> does next.</summary>
-internal abstract record RemovalStep
+internal closed record RemovalStep
 {
     public sealed record Wait : RemovalStep;
 

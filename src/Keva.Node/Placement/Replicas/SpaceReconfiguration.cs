@@ -37,7 +37,7 @@ internal sealed record SpaceLeaderState(
 }
 
 /// <summary>What the leader of a space does next.</summary>
-internal abstract record SpaceAction
+internal closed record SpaceAction
 {
     /// <summary>Changes the members of the group.</summary>
     public sealed record Change(ConfigurationChange To) : SpaceAction;

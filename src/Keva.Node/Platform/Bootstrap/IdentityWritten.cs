@@ -4,7 +4,7 @@ namespace Keva.Node.Platform.Bootstrap;
 
 /// <summary>From the membership actor to itself: a part of the node's identity is on disk now, or could not be written.</summary>
 /// <param name="Problem">Why it could not be written; null if it is on disk.</param>
-internal abstract record IdentityWritten(string? Problem)
+internal closed record IdentityWritten(string? Problem)
 {
     /// <summary>
     /// Stops the node if the identity could not be written, because other nodes rely on this node remembering its identity after a restart.

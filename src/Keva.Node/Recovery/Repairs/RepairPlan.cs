@@ -56,7 +56,7 @@ internal enum LossKind
 /// <param name="Node">The node that has the replica.</param>
 internal sealed record RepairLoss(LossKind Kind, string Group, string Node, ReplicaModel Replica);
 
-internal abstract record RepairStep
+internal closed record RepairStep
 {
     /// <summary>Makes a new cluster of the stopped node.</summary>
     public sealed record Recover(SurvivingNode Node) : RepairStep;
@@ -76,7 +76,7 @@ internal abstract record RepairStep
     public sealed record Restore(string Group, BackupInventory Backup, bool Force) : RepairStep;
 
     /// <summary>A step that only the operator can take. Keva makes a new plan afterwards.</summary>
-    public abstract record Manual : RepairStep;
+    public closed record Manual : RepairStep;
 
     /// <param name="Seed">The node to join; null if the node is a member.</param>
     public sealed record Start(SurvivingNode Node, SurvivingNode? Seed) : Manual;

@@ -5,7 +5,7 @@ using Keva.Journal.Events;
 namespace Keva.Node.Platform.Journaling.Sql;
 
 /// <summary>One request to the database. The database gets one request at a time.</summary>
-internal abstract record SqlStep
+internal closed record SqlStep
 {
     /// <summary>The writes of several logs. The plugin promises atomicity only for each log.</summary>
     /// <param name="Checked">After a failure: the first so many logs are known to lack their writes.</param>

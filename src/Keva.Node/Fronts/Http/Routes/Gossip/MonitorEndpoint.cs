@@ -44,7 +44,6 @@ internal sealed class MonitorEndpoint(IGossipService gossip)
         QueryNews query => WithPayload(
             new MonitorLine("query", Ltime: query.Id.LamportTime, Id: query.Id.Id, Name: query.Name, From: query.From), query.Payload),
         NewsLost lost => new MonitorLine("lost", Count: lost.Count),
-        _ => throw new InvalidOperationException($"news without a name: {update.GetType().Name}"),
     };
 
     private static MonitorLine WithPayload(MonitorLine line, ReadOnlyMemory<byte> payload)

@@ -56,7 +56,6 @@ internal sealed class QueryEndpoint(IGossipService gossip)
         QueryAcknowledgement acknowledgement => new QueryLine("ack", acknowledgement.From),
         QueryAnswer answer => ToLine(answer),
         QueryEnded ended => new QueryLine("done", Acks: ended.Acknowledgements, Responses: ended.Answers),
-        _ => throw new InvalidOperationException($"progress without a name: {progress.GetType().Name}"),
     };
 
     private static QueryLine ToLine(QueryAnswer answer)

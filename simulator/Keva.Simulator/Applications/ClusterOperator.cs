@@ -187,7 +187,7 @@ internal sealed class ClusterOperator(ApplicationWorld world)
     private void Write(string what, params TransactionStep[] steps) =>
         Repeat(what, async services => (await services.Keys.TransactAsync(new Transaction([], [.. steps], []))).Error);
 
-    private void Repeat(string what, Func<Services, Task<KevaFailure?>> request)
+    private void Repeat(string what, Func<NodeServices, Task<KevaFailure?>> request)
     {
         for (var attempt = 1; ; attempt++)
         {

@@ -159,12 +159,12 @@ internal sealed class VersionClients(SimulatedCluster cluster, ServiceCaller cal
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 
-    private static Services For(Services all, string author) => author.Length == 0
+    private static NodeServices For(NodeServices all, string author) => author.Length == 0
         ? all
         : all.For(new AccessToken(author, "hash", new AccessRights(["write:*"]), default, CreatedBy: null, ExpiresAt: null));
 
     /// <summary>All values of the password that one node shows: in the history, to watches, and at the given revision.</summary>
-    private static async Task<HashSet<string>> FindPasswordsAsync(Services all, long revision)
+    private static async Task<HashSet<string>> FindPasswordsAsync(NodeServices all, long revision)
     {
         // After this linearizable read, the node has applied the purge.
         var history = await all.History.ReadAsync(new HistoryQuery(Password, IsPrefix: false));

@@ -33,7 +33,7 @@ internal sealed class OrderedClient(SimulatedCluster cluster, ServiceCaller call
         }
     }
 
-    private async Task<bool> WriteAfterAsync(Services services)
+    private async Task<bool> WriteAfterAsync(NodeServices services)
     {
         var order = services.Order!;
         var after = order.IsAvailable ? seen : 0;
@@ -41,7 +41,7 @@ internal sealed class OrderedClient(SimulatedCluster cluster, ServiceCaller call
             && await WriteAsync(services, after, "one order: a write follows its Keva-After") > 0;
     }
 
-    private async Task<bool> WriteEmbeddedAsync(Services services)
+    private async Task<bool> WriteEmbeddedAsync(NodeServices services)
     {
         var last = 0L;
         for (var i = 0; i < WritesInARow && services.Order!.IsAvailable && !caller.IsOver; i++)
@@ -52,7 +52,7 @@ internal sealed class OrderedClient(SimulatedCluster cluster, ServiceCaller call
         return last > 0;
     }
 
-    private async Task<bool> NameForeignRevisionAsync(Services services)
+    private async Task<bool> NameForeignRevisionAsync(NodeServices services)
     {
         var isRefused = await services.Order!.FollowAsync(ForeignRevision) is not null;
         Require(
@@ -63,7 +63,7 @@ internal sealed class OrderedClient(SimulatedCluster cluster, ServiceCaller call
     }
 
     /// <summary>Returns the write's revision; 0 if the write has failed.</summary>
-    private async Task<long> WriteAsync(Services services, long after, string rule)
+    private async Task<long> WriteAsync(NodeServices services, long after, string rule)
     {
         var key = random.Chance(0.3) ? "main" : random.Pick(PairClients.Keys);
         if (await services.Keys.SetAsync(Encoding.UTF8.GetBytes(key), new byte[20]) is not { Error: null, Revision: var revision })

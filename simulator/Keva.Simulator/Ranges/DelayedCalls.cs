@@ -9,7 +9,7 @@ internal sealed class DelayedCalls(SimulatedCluster cluster, SeededRandom random
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(400);
 
     /// <summary>Returns false if the client has given up.</summary>
-    public Task<bool> CallAsync(Func<Services, CancellationToken, Task<bool>> call)
+    public Task<bool> CallAsync(Func<NodeServices, CancellationToken, Task<bool>> call)
     {
         var answer = new TaskCompletionSource<bool>();
         var cancellation = new CancellationTokenSource();

@@ -8,7 +8,7 @@ namespace Keva.Simulator.Ranges;
 
 /// <summary>Clients compete for one lock. Each client cancels its calls, and repeats them with the same lease until it wins.</summary>
 /// <param name="acquire">Serves one call, and returns whether the lease has the lock.</param>
-internal sealed class LockWorkload(ServiceCaller caller, DelayedCalls calls, Func<Services, long, CancellationToken, Task<bool>> acquire)
+internal sealed class LockWorkload(ServiceCaller caller, DelayedCalls calls, Func<NodeServices, long, CancellationToken, Task<bool>> acquire)
 {
     // No lease expires during a run, so only its holder may free the lock.
     private const long LeaseSeconds = 3600;
@@ -20,7 +20,7 @@ internal sealed class LockWorkload(ServiceCaller caller, DelayedCalls calls, Fun
     public int Wins { get; private set; }
 
     /// <summary>Serves a call as etcd's port serves <c>Lock</c> and <c>Campaign</c>.</summary>
-    public static async Task<bool> ClaimAsync(Services services, long lease, CancellationToken cancellation)
+    public static async Task<bool> ClaimAsync(NodeServices services, long lease, CancellationToken cancellation)
     {
         var queue = new EtcdLockQueue(services, Name);
         var claim = default(QueuedClaim);
@@ -37,7 +37,7 @@ internal sealed class LockWorkload(ServiceCaller caller, DelayedCalls calls, Fun
     }
 
     /// <summary>Serves a call as HTTP and an embedded node do.</summary>
-    public static async Task<bool> LockAsync(Services services, long lease, CancellationToken cancellation) =>
+    public static async Task<bool> LockAsync(NodeServices services, long lease, CancellationToken cancellation) =>
         (await services.Locks.AcquireAsync(Name, Leases.SessionOf(lease), TimeSpan.FromMinutes(1), cancellation)).Error is null;
 
     public async Task RunClientAsync()

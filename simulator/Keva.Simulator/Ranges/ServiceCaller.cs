@@ -17,7 +17,7 @@ internal sealed class ServiceCaller(SimulatedCluster cluster, SeededRandom rando
     public bool IsOver { get; set; }
 
     /// <summary>Returns <paramref name="noAnswer"/> if the node is down, or does not answer in time.</summary>
-    public Task<T> CallAsync<T>(Func<Services, Task<T>> call, T noAnswer)
+    public Task<T> CallAsync<T>(Func<NodeServices, Task<T>> call, T noAnswer)
     {
         var answer = new TaskCompletionSource<T>();
         var isSent = random.Pick(cluster.Machines).Process is { Host.IsPaused: false } process

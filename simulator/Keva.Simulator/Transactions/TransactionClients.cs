@@ -104,7 +104,7 @@ internal sealed class TransactionClients(
     public Task<ClientAnswer?> SetAllAsync(IEnumerable<string> keys, UInt128 session = default) =>
         SendAsync(Repeatable(new Transaction([], [.. keys.Select(key => Set(key) with { Session = session })], [])));
 
-    private static Task<WriteOutcome> CallAsync(Services services, Transaction transaction) =>
+    private static Task<WriteOutcome> CallAsync(NodeServices services, Transaction transaction) =>
         transaction is { If: [], Then: [{ Kind: StepKind.Set, TimeToLive: 0 } set], IdempotencyKey.IsEmpty: true }
             ? services.Keys.SetAsync(set.Key, set.Value)
             : services.Keys.TransactAsync(transaction);

@@ -63,7 +63,7 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
     private readonly Dictionary<NodeId, TimeSpan> lastHeardFrom = [];
     private WatchedJournal? journal;
     private IActorRef? gateway;
-    private Services? services;
+    private NodeServices? services;
     private SimulatedFront? front;
     private bool isClosed;
     private bool hasStoppedActors;
@@ -184,7 +184,7 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
     /// <summary>Null while the node takes no HTTP connections.</summary>
     public SimulatedFront? Front => isClosed ? null : front;
 
-    private Services Services => services ??= OpenServices() with { NewId = () => (ulong)cluster.FeatureRandom.NextId() };
+    private NodeServices Services => services ??= OpenServices() with { NewId = () => (ulong)cluster.FeatureRandom.NextId() };
 
     public RaftDriver? Driver { get; private set; }
 
@@ -298,7 +298,7 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
     }
 
     /// <summary>Calls the node's service layer, as HTTP does. Returns false if the node refuses connections.</summary>
-    public bool TryUse<T>(Func<Services, Task<T>> call, Action<T> onAnswer)
+    public bool TryUse<T>(Func<NodeServices, Task<T>> call, Action<T> onAnswer)
     {
         if (Gateway is null)
         {
@@ -520,7 +520,7 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
         return cluster.Plan.HasErraticCounters ? new ErraticClock(Host.TimeProvider, random) : Host.TimeProvider;
     }
 
-    private Services OpenServices() => new ServiceLayer(new ServiceSetup
+    private NodeServices OpenServices() => new ServiceLayer(new ServiceSetup
     {
         NodeActor = node,
         Actors = actors,

@@ -40,7 +40,7 @@ internal sealed class EtcdCall(FrontSetup node, RequestMeter meter, AnswerBudget
     public RequestMeter Meter => meter;
 
     /// <summary>The services with the rights of the call. They have all rights if the cluster or the method needs no token.</summary>
-    public Services Services { get; set; } = node.Services;
+    public NodeServices Services { get; set; } = node.Services;
 
     /// <summary>Whether the call has turned out to be a read.</summary>
     public bool OnlyReads { get; set; }

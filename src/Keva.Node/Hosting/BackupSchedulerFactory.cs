@@ -12,7 +12,7 @@ namespace Keva.Node.Hosting;
 internal static class BackupSchedulerFactory
 {
     /// <summary>Returns null if the node saves no backups.</summary>
-    public static BackupScheduler? Create(NodeSettings settings, Services services, WorkingDirectory working, ILogger logger)
+    public static BackupScheduler? Create(NodeSettings settings, NodeServices services, WorkingDirectory working, ILogger logger)
     {
         if (settings.Backup is not { Directory.Length: > 0 } backup)
         {
@@ -29,7 +29,7 @@ internal static class BackupSchedulerFactory
         return new BackupScheduler(backup with { Directory = path }, ports, services.Clock, logger);
     }
 
-    public static BackupPorts PortsOf(Services services, Func<BackupDirectory> open, Func<DiskUsage?> queryJournal, long lowDiskBytes) =>
+    public static BackupPorts PortsOf(NodeServices services, Func<BackupDirectory> open, Func<DiskUsage?> queryJournal, long lowDiskBytes) =>
         new(
             cancellation => services.Operations.Backups.OpenAsync(skipsUnavailable: true, cancellation),
             services.Operations.BackupSlot,

@@ -26,7 +26,7 @@ internal interface IFront : IAsyncDisposable
 internal sealed record FrontSetup(
     NodeSettings Settings,
     KevaHttpOptions Http,
-    Services Services,
+    NodeServices Services,
     AccessControl Access,
     ClientAdmission Admission,
     UserConnections Connections,

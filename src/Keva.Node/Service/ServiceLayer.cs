@@ -38,7 +38,7 @@ internal sealed class ServiceLayer
         FolderSurvey = new(setup, keys);
         setup.Statistics.MeasureUsage = UsageSurvey.MeasureAsync;
         BackupFileRelay = new BackupFileRelay(setup.Actors, setup.Views, setup.Clock);
-        Services = new Services
+        Services = new NodeServices
         {
             Keys = keys,
             Ranges = new RangeStore(Open(gateway), setup.Rules, () => setup.Spaces.Table) { Deletions = deletions },
@@ -55,7 +55,7 @@ internal sealed class ServiceLayer
     }
 
     /// <summary>The services with all rights.</summary>
-    public Services Services { get; }
+    public NodeServices Services { get; }
 
     /// <summary>Checks no rights.</summary>
     public UsageSurvey UsageSurvey { get; }
@@ -70,7 +70,7 @@ internal sealed class ServiceLayer
     /// The services for a front that never blocks. While only a few requests are in flight, such a front continues on the thread that
     /// delivers an answer.
     /// </summary>
-    public Services ForNonBlockingFront(RequestsUnderWay requests) => Services with { Keys = OpenKeys(OpenGroups(requests)) };
+    public NodeServices ForNonBlockingFront(RequestsUnderWay requests) => Services with { Keys = OpenKeys(OpenGroups(requests)) };
 
     private KeyValueService Open(IActorRef actor) => new(actor, setup.Views, setup.AnswerTimeout, setup.Clock) { Backlog = setup.Backlog };
 

@@ -103,7 +103,7 @@ internal sealed class ScriptedNode(ScriptedCluster cluster, SimulatedMachine mac
     public void Operate(string what, Func<OperatorServices, Task<KevaFailure?>> request) =>
         Assert.Null(cluster.Terminal.Ask(Process, what, request));
 
-    public T Call<T>(string what, Func<Services, Task<T>> request)
+    public T Call<T>(string what, Func<NodeServices, Task<T>> request)
     {
         var answers = new List<T>();
         cluster.WaitUntil($"{Name} takes requests", () => Process.Gateway is not null);

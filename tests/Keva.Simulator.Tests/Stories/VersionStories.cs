@@ -277,7 +277,7 @@ public sealed class VersionStories
         Assert.DoesNotContain(everything.Missed.Changes, change => SystemKeys.Contains(change.Record.Key.Span));
     });
 
-    private static Services As(Services all, string name, string right) =>
+    private static NodeServices As(NodeServices all, string name, string right) =>
         all.For(new AccessToken(name, "hash", new AccessRights([right]), default, CreatedBy: null, ExpiresAt: null));
 
     private static KevaFailure? TryKeep(ScriptedNode node, string prefix) =>

@@ -98,7 +98,7 @@ public sealed class ListRoundTripTests(ITestOutputHelper output)
         return (page, (int)Math.Round((cluster.World.Now - began) / RoundTrip));
     }
 
-    private T Call<T>(SimulatedProcess node, Func<Services, Task<T>> call)
+    private T Call<T>(SimulatedProcess node, Func<NodeServices, Task<T>> call)
     {
         var answers = new List<T>();
         cluster.World.Execute(() => node.TryUse(call, answers.Add));

@@ -23,7 +23,7 @@ internal sealed class SimulatedFront
     private readonly CancellationTokenSource closing = new();
     private readonly List<ServedRequest> open = [];
 
-    public SimulatedFront(SimulatedCluster cluster, SimulatedProcess process, NodeSettings settings, Services services)
+    public SimulatedFront(SimulatedCluster cluster, SimulatedProcess process, NodeSettings settings, NodeServices services)
     {
         (Cluster, this.process) = (cluster, process);
         var options = HttpOptionsFactory.Create(settings, certificates: null);

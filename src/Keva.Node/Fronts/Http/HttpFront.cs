@@ -43,7 +43,7 @@ internal static class HttpFront
         return new KevaHttpServer(options, services, loggers, routes, telemetry.Requests, requests, guard, new AdmissionGuard(admission));
     }
 
-    private static HttpRoute[] CreateRoutes(Services services, AccessControl access, NodeTelemetry telemetry, ILogger logger)
+    private static HttpRoute[] CreateRoutes(NodeServices services, AccessControl access, NodeTelemetry telemetry, ILogger logger)
     {
         var operations = services.Operations;
         var views = operations.Views;

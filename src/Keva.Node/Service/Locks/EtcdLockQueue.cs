@@ -24,7 +24,7 @@ internal readonly record struct QueuedClaim(ReadOnlyMemory<byte> Key, long Creat
 /// All calls of one lease share one claim, and a call may reach the store long after its client has repeated it at another node. So each
 /// call writes the claim before it can win, and <see cref="WithdrawAsync"/> removes only a claim with which no other call can have won.
 /// </remarks>
-internal sealed class EtcdLockQueue(Services services, ReadOnlyMemory<byte> name)
+internal sealed class EtcdLockQueue(NodeServices services, ReadOnlyMemory<byte> name)
 {
     public static readonly KevaFailure Gone = new(KevaError.NoSession, "The claim was deleted, or its lease has ended.");
 

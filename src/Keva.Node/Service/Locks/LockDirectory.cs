@@ -13,7 +13,7 @@ namespace Keva.Node.Service.Locks;
 /// <summary>Shows who holds and awaits locks, and revokes holders. No session id leaves this class.</summary>
 /// <param name="store">The store with all rights: the queues are sorted by the length of their names, so no right covers a range.</param>
 /// <param name="token">The client's token; null for all rights.</param>
-/// <param name="awaitMembers">See <see cref="Services.AwaitMembers"/>.</param>
+/// <param name="awaitMembers">See <see cref="NodeServices.AwaitMembers"/>.</param>
 internal sealed class LockDirectory(IKeyStore store, WriteRouting routing, AccessToken? token, Func<Task> awaitMembers)
 {
     public const int MaxLocksPerPage = 200;

@@ -11,7 +11,7 @@ namespace Keva.Node.Fronts.Http.Server;
 
 /// <summary>
 /// Admits or refuses each request based on its token and the route's <see cref="RouteAccess"/>. An admitted request gets the
-/// <see cref="Services"/> for its token.
+/// <see cref="NodeServices"/> for its token.
 /// </summary>
 /// <param name="services">The services, without any check of rights.</param>
 /// <param name="registry">The tokens.</param>
@@ -20,7 +20,7 @@ namespace Keva.Node.Fronts.Http.Server;
 /// <param name="logger">Logs who changes the cluster.</param>
 /// <param name="timeout">How long a request waits for the node to learn which tokens the cluster has.</param>
 internal sealed class AccessGuard(
-    Services services, TokenRegistry registry, IAccessState memory, AnonymousClients clients, TimeSpan timeout, ILogger logger)
+    NodeServices services, TokenRegistry registry, IAccessState memory, AnonymousClients clients, TimeSpan timeout, ILogger logger)
 {
     /// <summary>
     /// While a request waits for the node to learn the cluster's tokens, the node checks this many times whether it should refuse the
@@ -55,7 +55,7 @@ internal sealed class AccessGuard(
 
     private static readonly AccessToken Nobody = new("nobody", "", new AccessRights([]), default, CreatedBy: null, ExpiresAt: null);
 
-    private readonly Services noRights = services.For(Nobody);
+    private readonly NodeServices noRights = services.For(Nobody);
 
     /// <inheritdoc cref="ClusterViewHolder.IsBlank"/>
     public Func<bool> IsBlank { get; init; } = static () => false;

@@ -43,7 +43,7 @@ internal sealed class HttpExchange
     private UserConnection? connection;
 
     // What SetCaller has got, without the meter.
-    private Services? unmetered;
+    private NodeServices? unmetered;
     private long reservedBytes;
     private long bodyBytes;
     private MemberView? spaceLeader;
@@ -91,7 +91,7 @@ internal sealed class HttpExchange
     public RequestTarget Target { get; private set; }
 
     /// <summary>The services, with the rights of the request's sender.</summary>
-    internal Services Services { get; private set; } = null!;
+    internal NodeServices Services { get; private set; } = null!;
 
     internal IKeyStore Store => Services.Keys;
 
@@ -191,7 +191,7 @@ internal sealed class HttpExchange
     }
 
     /// <summary>Records who sent the request, and the services with that sender's rights.</summary>
-    internal void SetCaller(AccessToken? token, Services services, string? secret = null)
+    internal void SetCaller(AccessToken? token, NodeServices services, string? secret = null)
     {
         if (!ReferenceEquals(token, Token) || !ReferenceEquals(services, unmetered))
         {

@@ -18,7 +18,7 @@ internal sealed class HttpRouter
     public const string LivePath = "/health/live";
     public const string ReadyPath = "/health/ready";
 
-    private readonly Services services;
+    private readonly NodeServices services;
     private readonly AccessGuard? guard;
     private readonly AdmissionGuard? admission;
     private readonly ClusterGuard cluster;
@@ -33,7 +33,7 @@ internal sealed class HttpRouter
     /// <param name="admission">Decides who may use the port; null to admit everybody.</param>
     public HttpRouter(
         KevaHttpOptions options,
-        Services services,
+        NodeServices services,
         IEnumerable<HttpRoute> more,
         ILogger logger,
         AccessGuard? guard = null,

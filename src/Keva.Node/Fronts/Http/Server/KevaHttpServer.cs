@@ -43,7 +43,7 @@ internal sealed class KevaHttpServer : IAsyncDisposable
     /// <exception cref="ArgumentException">A setting is out of range, or two routes have the same path.</exception>
     internal KevaHttpServer(
         KevaHttpOptions options,
-        Services services,
+        NodeServices services,
         ILoggerFactory loggerFactory,
         IEnumerable<HttpRoute>? moreRoutes = null,
         RequestMetrics? metrics = null,

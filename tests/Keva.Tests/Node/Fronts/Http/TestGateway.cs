@@ -50,7 +50,7 @@ internal sealed class TestGateway : IAsyncDisposable
         Func<KevaHttpOptions, KevaHttpOptions>? configure = null,
         IEnumerable<HttpRoute>? moreRoutes = null,
         RequestMetrics? metrics = null,
-        Func<ScriptedKeyValueService, Services, AccessGuard>? guard = null)
+        Func<ScriptedKeyValueService, NodeServices, AccessGuard>? guard = null)
     {
         var options = OptionsFor("127.0.0.1", 0);
         var service = new ScriptedKeyValueService();
@@ -65,7 +65,7 @@ internal sealed class TestGateway : IAsyncDisposable
     }
 
     /// <summary>The routes for keys use neither ranges nor the services for operators.</summary>
-    public static Services ServicesOver(IKeyStore store) => new()
+    public static NodeServices ServicesOver(IKeyStore store) => new()
     {
         Keys = store,
         Ranges = null!,

@@ -19,7 +19,7 @@ namespace Keva.Node.Service;
 /// All that a client can ask of a node. HTTP, etcd's port, an embedding application and the simulator get this object, so each right, limit
 /// and error exists once. <see cref="ServiceLayer"/> creates the object with all rights, and <see cref="For"/> narrows it to a token.
 /// </summary>
-internal sealed record Services
+internal sealed record NodeServices
 {
     /// <summary>Single keys, transactions, lists and watches.</summary>
     public required IKeyStore Keys { get; init; }
@@ -76,11 +76,11 @@ internal sealed record Services
     private IKeyStore? UnguardedKeys { get; init; }
 
     /// <summary>The same services, with only the rights of this token.</summary>
-    public Services For(AccessToken token) =>
+    public NodeServices For(AccessToken token) =>
         this with { Token = token, UnguardedKeys = Keys, Keys = new GuardedStore(Keys, token), Ranges = new GuardedRanges(Ranges, token) };
 
     /// <summary>The same services, with their use counted for one client.</summary>
-    public Services MeteredBy(RequestMeter meter) => this with
+    public NodeServices MeteredBy(RequestMeter meter) => this with
     {
         UnguardedKeys = UnguardedKeys ?? Keys,
         Keys = new MeteredStore(Keys, meter),

@@ -8,7 +8,8 @@ namespace Keva.Simulator.Ranges;
 
 /// <summary>Clients compete for one lock. Each client cancels its calls, and repeats them with the same lease until it wins.</summary>
 /// <param name="acquire">Serves one call, and returns whether the lease has the lock.</param>
-internal sealed class LockWorkload(ServiceCaller caller, DelayedCalls calls, Func<NodeServices, long, CancellationToken, Task<bool>> acquire)
+internal sealed class LockWorkload(
+    ServiceCaller caller, DelayedCalls calls, Func<NodeServices, long, CancellationToken, Task<bool>> acquire)
 {
     // No lease expires during a run, so only its holder may free the lock.
     private const long LeaseSeconds = 3600;

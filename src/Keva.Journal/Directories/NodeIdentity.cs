@@ -14,7 +14,8 @@ namespace Keva.Journal.Directories;
 /// Whether a committed Raft configuration contains the node, as far as the node knows. A configuration that is in the node's log but not
 /// committed does not count: it may still be undone, and then the other nodes would have no record of this node.
 /// </param>
-internal sealed record NodeIdentity(NodeId Node, string Name, ulong Cluster, ReadOnlyMemory<byte> FirstConfiguration, bool IsAdmitted = false)
+internal sealed record NodeIdentity(
+    NodeId Node, string Name, ulong Cluster, ReadOnlyMemory<byte> FirstConfiguration, bool IsAdmitted = false)
 {
     /// <summary>
     /// The longest of this node's current and former election timeouts that a leader's lease may still depend on. By answering a heartbeat,

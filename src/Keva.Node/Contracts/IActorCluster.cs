@@ -44,16 +44,6 @@ internal interface IActorCluster
     }
 }
 
-/// <summary>The status of a member in the Akka cluster.</summary>
-public enum ActorSystemStatus
-{
-    Joining,
-    Up,
-    Unreachable,
-    Leaving,
-    Down,
-}
-
 /// <summary>A member of the Akka cluster.</summary>
 internal readonly record struct ActorClusterMember(NodeRun Run, ActorSystemStatus Status);
 

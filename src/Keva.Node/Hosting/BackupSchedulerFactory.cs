@@ -29,7 +29,8 @@ internal static class BackupSchedulerFactory
         return new BackupScheduler(backup with { Directory = path }, ports, services.Clock, logger);
     }
 
-    public static BackupPorts PortsOf(NodeServices services, Func<BackupDirectory> open, Func<DiskUsage?> queryJournal, long lowDiskBytes) =>
+    public static BackupPorts PortsOf(
+        NodeServices services, Func<BackupDirectory> open, Func<DiskUsage?> queryJournal, long lowDiskBytes) =>
         new(
             cancellation => services.Operations.Backups.OpenAsync(skipsUnavailable: true, cancellation),
             services.Operations.BackupSlot,

@@ -19,4 +19,5 @@ internal sealed record ActorClusterSeen(ActorClusterView View);
 /// The other nodes have declared this node's actors dead, or will do so soon. They then take over the application's singletons and shards
 /// that ran on this node. An actor system cannot join its cluster a second time, so the process must be restarted.
 /// </summary>
-internal sealed class ActorsGivenUpException(string reason) : NodeEndException($"{reason}; restart this process, and its actors join again");
+internal sealed class ActorsGivenUpException(string reason)
+    : NodeEndException($"{reason}; restart this process, and its actors join again");

@@ -30,7 +30,7 @@ public sealed class HelmChartTests : IDisposable
     public async Task The_probes_use_documented_routes()
     {
         using var described = JsonDocument.Parse(
-            await File.ReadAllTextAsync(Repository.PathOf("src", "Keva.Node", "Fronts", "Http", "Routes", "Cluster", "openapi.json")));
+            await File.ReadAllTextAsync(Repository.PathOf("src", "Keva.Node", "Http", "Routes", "Cluster", "openapi.json")));
 
         var container = (await RenderAsync("StatefulSet", ""))["spec"]["template"]["spec"]["containers"][0];
 

@@ -68,7 +68,7 @@ public sealed partial class MemberCorsTests : IAsyncLifetime
     [Fact]
     public async Task Every_path_that_the_dashboard_requests_allows_member_origins()
     {
-        var paths = Directory.GetFiles(Repository.PathOf("src/Keva.Node/Fronts/Http/Dashboard/Page"), "*.js")
+        var paths = Directory.GetFiles(Repository.PathOf("src/Keva.Node/Http/Dashboard/Page"), "*.js")
             .SelectMany(script => ApiPath().Matches(File.ReadAllText(script)))
             .Select(match => match.Value)
             .ToArray();

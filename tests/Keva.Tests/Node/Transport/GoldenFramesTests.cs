@@ -14,7 +14,7 @@ namespace Keva.Tests.Node.Platform.Remoting;
 /// </summary>
 public sealed class GoldenFramesTests
 {
-    private const string GoldenFile = "tests/Keva.Tests/Node/Platform/Remoting/golden-frames.txt";
+    private const string GoldenFile = "tests/Keva.Tests/Node/Transport/golden-frames.txt";
     private const string ProtocolPage = "docs/development/PROTOCOL.md";
 
     [Fact]

@@ -3,7 +3,6 @@ using Keva.Benchmarks.Locks;
 using Keva.Benchmarks.Outages;
 using Keva.Benchmarks.Reports;
 using Keva.Benchmarks.Scenarios;
-using Keva.Benchmarks.Servers;
 using Keva.Benchmarks.Soak;
 
 namespace Keva.Benchmarks;

@@ -1,3 +1,4 @@
+using Keva.Cli.Printing;
 using Keva.Node.Base.Network;
 
 namespace Keva.Cli;

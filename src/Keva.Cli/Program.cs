@@ -1,5 +1,7 @@
 using Keva.Cli;
+using Keva.Cli.Arguments;
 using Keva.Cli.Commands;
+using Keva.Cli.Printing;
 
 StandardStreams.Install();
 if (ArgumentEncoding.Validate(args) is { } problem)

@@ -1,4 +1,5 @@
 using System.Net;
+using Keva.Serf.Queries;
 
 namespace Keva.Serf;
 

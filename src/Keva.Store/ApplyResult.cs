@@ -1,4 +1,5 @@
 using Keva.Store.Commands;
+using Keva.Store.Idempotency;
 using Keva.Store.Ranges;
 using Keva.Store.Rounds;
 

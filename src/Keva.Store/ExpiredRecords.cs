@@ -1,3 +1,4 @@
+using Keva.Store.Idempotency;
 using Keva.Store.Rounds;
 
 namespace Keva.Store;

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using Keva.Store.Batches;
 using Keva.Store.Commands;
+using Keva.Store.Idempotency;
 using Keva.Store.Layouts;
 using Keva.Store.Ranges;
 using Keva.Store.Rounds;

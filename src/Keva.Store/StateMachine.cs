@@ -7,6 +7,7 @@ using Keva.Store.Idempotency;
 using Keva.Store.Layouts;
 using Keva.Store.Ranges;
 using Keva.Store.Rounds;
+using Keva.Store.Spaces;
 
 namespace Keva.Store;
 

@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
+using Keva.Store.Idempotency;
+using Keva.Store.Spaces;
 
 namespace Keva.Store;
 

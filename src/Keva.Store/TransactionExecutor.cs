@@ -4,6 +4,7 @@ using System.Text;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
 using Keva.Store.Rounds;
+using Keva.Store.Spaces;
 using Keva.Store.Versions;
 
 namespace Keva.Store;

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Keva.Client;
 using Keva.Node.Configuration;
 using Keva.Node.Hosting;
+using Keva.Node.Hosting.Settings;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

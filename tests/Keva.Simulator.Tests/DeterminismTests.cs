@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Security.Cryptography;
-using Keva.Node.Hosting;
+using Keva.Node.Base;
+using Keva.Tests;
 
 namespace Keva.Simulator.Tests;
 

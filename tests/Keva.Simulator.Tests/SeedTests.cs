@@ -2,6 +2,7 @@ using Keva.Simulator.Plans;
 using Keva.Simulator.Runs;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
+using Keva.Tests;
 
 namespace Keva.Simulator.Tests;
 

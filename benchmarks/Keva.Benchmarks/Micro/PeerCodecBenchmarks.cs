@@ -1,5 +1,5 @@
 using BenchmarkDotNet.Attributes;
-using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Transport.Codec;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Messages;

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using Keva.Benchmarks.Servers;
 using Keva.LoadGenerator.Measuring;
-using Keva.Node.Hosting;
+using Keva.Node.Base;
 
 namespace Keva.Benchmarks.Reports;
 

@@ -1,12 +1,13 @@
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Events;
 using Keva.Journal.Rows;
-using Keva.Node.Membership;
+using Keva.Node.Membership.Joining;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Simulator.Plans;
 using Keva.Simulator.World;
 using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Simulator.Ages;
 

@@ -1,4 +1,4 @@
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 using Keva.Simulator.Plans;
 
 namespace Keva.Simulator.Applications;

@@ -8,7 +8,6 @@ using Keva.Simulator.Plans;
 using Keva.Simulator.Runs;
 using Keva.Simulator.Workers;
 using Keva.Simulator.World;
-using Keva.Store.Commands;
 using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Applications;

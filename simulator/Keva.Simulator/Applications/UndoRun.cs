@@ -1,8 +1,8 @@
-using Keva.Cli;
 using Keva.Cli.Commands.Backups;
+using Keva.Cli.Connection;
 using Keva.Client;
-using Keva.Node.Copies;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Backups.Files;
+using Keva.Node.Memory;
 using Keva.Simulator.Applications.Wire;
 using Keva.Simulator.World;
 using static Keva.Simulator.Rules.Rule;

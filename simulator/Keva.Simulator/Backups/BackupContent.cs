@@ -1,5 +1,5 @@
 using System.Text;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
 
 namespace Keva.Simulator.Backups;
 

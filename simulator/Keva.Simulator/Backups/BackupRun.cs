@@ -1,8 +1,8 @@
 using System.Text;
 using Keva.Api;
-using Keva.Node.Copies;
-using Keva.Node.Recovery.Following;
-using Keva.Node.Recovery.Moments;
+using Keva.Node.Backups.Copies;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Moments;
 using Keva.Node.Routing;
 using Keva.Simulator.Actors;
 using Keva.Simulator.Faults;
@@ -11,8 +11,7 @@ using Keva.Simulator.Plans;
 using Keva.Simulator.Ranges;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
-using Keva.Store;
-using Keva.Store.Commands;
+using Keva.Store.Spaces;
 using static Keva.Simulator.Backups.BackupClients;
 using static Keva.Simulator.Rules.Rule;
 

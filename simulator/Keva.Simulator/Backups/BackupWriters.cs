@@ -1,9 +1,8 @@
 using Keva.Api;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Copies;
+using Keva.Node.Backups.Schedule;
 using Keva.Node.Hosting;
-using Keva.Node.Recovery.Changes;
-using Keva.Node.Recovery.Following;
-using Keva.Node.Recovery.Scheduled;
-using Keva.Simulator.Actors;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;

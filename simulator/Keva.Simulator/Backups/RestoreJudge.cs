@@ -1,6 +1,6 @@
 using System.Text;
-using Keva.Node.Copies;
-using Keva.Node.Recovery.Moments;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Moments;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
 using Keva.Store.Backups;

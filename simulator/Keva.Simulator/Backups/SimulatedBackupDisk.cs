@@ -1,4 +1,4 @@
-using Keva.Node.Recovery.Backups;
+using Keva.Node.Backups.Transfer;
 
 namespace Keva.Simulator.Backups;
 

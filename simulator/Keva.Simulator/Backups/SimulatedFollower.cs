@@ -1,5 +1,5 @@
 using Keva.Api;
-using Keva.Node.Recovery.Following;
+using Keva.Node.Backups.Copies;
 using Keva.Simulator.Actors;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;

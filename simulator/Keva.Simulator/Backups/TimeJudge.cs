@@ -1,4 +1,4 @@
-using Keva.Node.Recovery.Moments;
+using Keva.Node.Backups.Moments;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
 using static Keva.Simulator.Rules.Rule;

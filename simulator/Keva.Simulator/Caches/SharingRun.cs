@@ -4,14 +4,14 @@ using Keva.Api;
 using Keva.Client;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 using Keva.Simulator.Faults;
 using Keva.Simulator.Losses;
-using Keva.Simulator.Plans;
 using Keva.Simulator.Workload;
 using Keva.Simulator.World;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Caches;

@@ -1,4 +1,3 @@
-using Keva.Journal;
 using Keva.Journal.Rows;
 using Keva.Raft;
 

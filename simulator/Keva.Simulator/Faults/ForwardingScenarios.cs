@@ -3,7 +3,7 @@ using Keva.Node.Placement.Replicas;
 using Keva.Simulator.Situations;
 using Keva.Simulator.Workload;
 using Keva.Simulator.World;
-using Keva.Store;
+using Keva.Store.Spaces;
 using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Faults;

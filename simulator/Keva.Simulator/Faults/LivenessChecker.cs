@@ -1,4 +1,4 @@
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 using Keva.Serf;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Rules;

@@ -5,7 +5,7 @@ using Keva.Simulator.Plans;
 using Keva.Simulator.Situations;
 using Keva.Simulator.Workload;
 using Keva.Simulator.World;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Simulator.Faults;
 

@@ -1,6 +1,7 @@
-using Keva.Node.Consensus;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Removals;
+using Keva.Node.Group;
+using Keva.Node.Membership.Removals;
 using Keva.Node.Placement.Replicas;
 using Keva.Raft;
 using Keva.Simulator.Plans;

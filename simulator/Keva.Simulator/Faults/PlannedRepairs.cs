@@ -1,4 +1,4 @@
-using Keva.Node.Placement.Removals;
+using Keva.Node.Membership.Removals;
 using Keva.Raft;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
@@ -25,7 +25,7 @@ internal sealed class PlannedRepairs(SimulatedCluster cluster, SeededRandom rand
     public void Run()
     {
         var voters = cluster.Rules.Raft.Configurations.Committed!.Voters;
-        var survivesLoss = Math.Min(voters.Length, cluster.Plan.Settings.Membership.Voters) >= Keva.Store.Space.DefaultReplicas;
+        var survivesLoss = Math.Min(voters.Length, cluster.Plan.Settings.Membership.Voters) >= Keva.Store.Spaces.Space.DefaultReplicas;
         if (cluster.Rules.Spaces.Table.IsEmpty || cluster.Counts.SkippedChecks > 0 || !survivesLoss)
         {
             return;
@@ -55,7 +55,7 @@ internal sealed class PlannedRepairs(SimulatedCluster cluster, SeededRandom rand
     private bool AreSpacesWhole() => cluster.Machines.All(machine => machine.Process is { IsReady: true })
         && cluster.Spaces.All(space => space.IsInOrder) && VotersOfSpaces.All(IsWhole);
 
-    private bool IsWhole(NodeId[] voters) => voters.Count(cluster.QuorumGuard.HasData) >= Keva.Store.Space.DefaultReplicas;
+    private bool IsWhole(NodeId[] voters) => voters.Count(cluster.QuorumGuard.HasData) >= Keva.Store.Spaces.Space.DefaultReplicas;
 
     // The rule "no removal takes a space's majority" checks the outcome. The healing restarts a node that ends, so pause the nodes instead.
     private void TryToRemove(SimulatedMachine[] pair)

@@ -1,6 +1,7 @@
 using System.Text;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
+using Keva.Node.Group;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Simulator.Workload;

@@ -1,4 +1,4 @@
-using Keva.Node.Platform.Remoting.Links;
+using Keva.Node.Transport.Links;
 using Keva.Simulator.Network;
 using Keva.Simulator.World;
 using static Keva.Simulator.Rules.Rule;

@@ -4,7 +4,6 @@ using Keva.Simulator.Losses;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
-using Keva.Store;
 using Keva.Store.Commands;
 using static Keva.Simulator.Rules.Rule;
 

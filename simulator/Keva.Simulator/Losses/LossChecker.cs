@@ -1,6 +1,7 @@
 using Keva.Node.Gateway;
 using Keva.Node.Recovery.Repairs;
 using Keva.Store;
+using Keva.Store.Spaces;
 using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Losses;

@@ -1,15 +1,15 @@
 using System.Text;
 using Keva.Api;
+using Keva.Node.Backups.Files;
 using Keva.Node.Contracts;
-using Keva.Node.Copies;
 using Keva.Node.Gateway;
-using Keva.Node.Offline;
-using Keva.Node.Remoting;
+using Keva.Node.Recovery.Offline;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Losses;

@@ -1,6 +1,6 @@
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Removals;
-using Keva.Node.Service.Operations;
+using Keva.Node.Membership.Removals;
+using Keva.Node.Services.Operations;
 using Keva.Simulator.Actors;
 using Keva.Simulator.World;
 using static Keva.Simulator.Rules.Rule;

@@ -1,7 +1,7 @@
 using Keva.Api;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Removals;
-using Keva.Node.Service.Operations;
+using Keva.Node.Membership.Removals;
+using Keva.Node.Services.Operations;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
 using static Keva.Simulator.Rules.Rule;

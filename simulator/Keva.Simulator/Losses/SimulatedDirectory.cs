@@ -1,6 +1,6 @@
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
-using Keva.Node.Recovery.Repairs.Offline;
+using Keva.Node.Recovery.Offline;
 using Keva.Raft;
 using Keva.Simulator.Disks;
 using Keva.Simulator.World;

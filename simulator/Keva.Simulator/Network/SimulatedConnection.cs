@@ -1,4 +1,5 @@
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Simulator.World;

@@ -1,4 +1,4 @@
-using Keva.Node.Platform.Remoting.Links;
+using Keva.Node.Transport.Links;
 using Keva.Raft;
 using Keva.Simulator.World;
 

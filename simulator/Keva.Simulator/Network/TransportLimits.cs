@@ -1,4 +1,4 @@
-using Keva.Node.Remoting;
+using Keva.Node.Transport;
 
 namespace Keva.Simulator.Network;
 

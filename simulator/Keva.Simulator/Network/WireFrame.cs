@@ -1,7 +1,7 @@
-using Keva.Node.Platform.Remoting.Associations;
-using Keva.Node.Platform.Remoting.Codec;
-using Keva.Node.Platform.Remoting.Framing;
-using Keva.Node.Remoting;
+using Keva.Node.Transport;
+using Keva.Node.Transport.Associations;
+using Keva.Node.Transport.Codec;
+using Keva.Node.Transport.Framing;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using static Keva.Simulator.Rules.Rule;

@@ -1,4 +1,4 @@
-using Keva.Node.Placement.Stops;
+using Keva.Node.Membership.Stops;
 using Keva.Simulator.World;
 using static Keva.Simulator.Rules.Rule;
 

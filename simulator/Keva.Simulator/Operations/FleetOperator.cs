@@ -1,6 +1,6 @@
 using Keva.Node.Gateway;
 using Keva.Node.Health;
-using Keva.Node.Placement.Removals;
+using Keva.Node.Membership.Removals;
 using Keva.Raft.Messages;
 using Keva.Simulator.World;
 

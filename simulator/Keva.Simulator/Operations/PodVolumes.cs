@@ -1,8 +1,7 @@
 using System.Text.Json;
+using Keva.Node.Backups.Schedule;
 using Keva.Node.Hosting;
-using Keva.Node.Offline;
-using Keva.Node.Recovery.Repairs.Offline;
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Recovery.Offline;
 using Keva.Node.Recovery.Unattended;
 using Keva.Simulator.Actors;
 using Keva.Simulator.Backups;

@@ -1,7 +1,7 @@
+using Keva.Node.Backups.Moments;
 using Keva.Node.Gateway;
-using Keva.Node.Offline;
-using Keva.Node.Platform.Security;
-using Keva.Node.Recovery.Moments;
+using Keva.Node.Recovery.Offline;
+using Keva.Node.Security;
 using Keva.Simulator.Losses;
 using Keva.Simulator.World;
 using Keva.Store;

@@ -1,5 +1,5 @@
-using Keva.Node.Placement.Removals;
-using Keva.Node.Placement.Stops;
+using Keva.Node.Membership.Removals;
+using Keva.Node.Membership.Stops;
 using Keva.Simulator.Plans;
 using Keva.Simulator.World;
 using static Keva.Simulator.Rules.Rule;

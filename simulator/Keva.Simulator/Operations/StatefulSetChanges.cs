@@ -1,5 +1,5 @@
 using System.Globalization;
-using Keva.Node.Placement.Stops;
+using Keva.Node.Membership.Stops;
 using Keva.Simulator.World;
 
 namespace Keva.Simulator.Operations;

@@ -1,8 +1,8 @@
 using System.Text;
 using Keva.Api;
-using Keva.Node.Placement.Stops;
+using Keva.Node.Hosting.Reconciling;
+using Keva.Node.Membership.Stops;
 using Keva.Node.Recovery.Unattended;
-using Keva.Node.Service.Reconciling;
 using Keva.Simulator.World;
 
 namespace Keva.Simulator.Operations;

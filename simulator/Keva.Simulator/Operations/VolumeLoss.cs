@@ -2,7 +2,7 @@ using System.Text;
 using Keva.Api;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 using Keva.Simulator.Backups;
 using Keva.Simulator.Losses;
 using Keva.Simulator.World;

@@ -1,6 +1,6 @@
 using System.Text;
 using Keva.Node.Contracts;
-using Keva.Node.Service;
+using Keva.Node.Services;
 using Keva.Simulator.Ranges;
 using Keva.Simulator.World;
 using static Keva.Simulator.Rules.Rule;

@@ -1,6 +1,6 @@
 using System.Text;
+using Keva.Node.Backups.Files;
 using Keva.Node.Contracts;
-using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Simulator.Ranges;
 using Keva.Simulator.Workload;

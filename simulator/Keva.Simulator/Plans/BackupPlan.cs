@@ -1,4 +1,4 @@
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Backups.Schedule;
 using Keva.Simulator.World;
 
 namespace Keva.Simulator.Plans;

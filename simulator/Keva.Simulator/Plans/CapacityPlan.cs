@@ -1,6 +1,6 @@
 using System.Text;
-using Keva.Node.Configuration;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Memory;
 using Keva.Simulator.World;
 
 namespace Keva.Simulator.Plans;

@@ -3,7 +3,7 @@ using Keva.Simulator.World;
 namespace Keva.Simulator.Plans;
 
 /// <summary>
-/// How unreliable the network is during the whole run. Connections keep the promises of <see cref="Keva.Node.Remoting.IPeerNetwork"/>:
+/// How unreliable the network is during the whole run. Connections keep the promises of <see cref="Keva.Node.Transport.IPeerNetwork"/>:
 /// messages arrive in order and at most once. Only <see cref="DropRate"/>, <see cref="DuplicateRate"/> and <see cref="ReorderRate"/> break
 /// these promises. The network is then worse than TCP, which Raft must also survive.
 /// </summary>

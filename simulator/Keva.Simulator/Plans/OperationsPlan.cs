@@ -1,6 +1,6 @@
+using Keva.Node.Backups.Schedule;
 using Keva.Node.Membership;
-using Keva.Node.Platform.Security;
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Security;
 using Keva.Simulator.World;
 
 namespace Keva.Simulator.Plans;

@@ -1,8 +1,8 @@
 using System.Text;
-using Keva.Node.Clustering;
-using Keva.Node.Configuration;
 using Keva.Node.Gossip;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Membership.Clustering;
+using Keva.Node.Memory;
 using Keva.Simulator.Caches;
 using Keva.Simulator.Workload;
 using Keva.Simulator.World;

@@ -1,4 +1,4 @@
-using Keva.Node.Service;
+using Keva.Node.Services;
 using Keva.Simulator.World;
 
 namespace Keva.Simulator.Ranges;

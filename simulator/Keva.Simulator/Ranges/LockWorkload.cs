@@ -1,6 +1,6 @@
 using Keva.Node.Gateway;
-using Keva.Node.Service;
-using Keva.Node.Service.Locks;
+using Keva.Node.Services;
+using Keva.Node.Services.Locks;
 using Keva.Store;
 using static Keva.Simulator.Rules.Rule;
 

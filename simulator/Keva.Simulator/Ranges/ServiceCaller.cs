@@ -1,7 +1,7 @@
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
-using Keva.Node.Service;
-using Keva.Node.Service.Sessions;
+using Keva.Node.Services;
+using Keva.Node.Services.Sessions;
 using Keva.Simulator.World;
 using Keva.Store.Ranges;
 

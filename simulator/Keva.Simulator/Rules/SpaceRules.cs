@@ -5,6 +5,7 @@ using Keva.Raft.Membership;
 using Keva.Simulator.Plans;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Rules;

@@ -4,6 +4,7 @@ using Keva.Raft.Membership;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Workload;
 using Keva.Store;
+using Keva.Store.Spaces;
 using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Rules;

@@ -1,9 +1,9 @@
-using Keva.Node.Consensus;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
-using Keva.Node.Gossip;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Raft.Roles;
+using Keva.Serf;
 using Keva.Simulator.Rules;
 using Keva.Simulator.World;
 using MemberStatus = Keva.Serf.MemberStatus;

@@ -1,3 +1,4 @@
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Simulator.Faults;
 using Keva.Simulator.Losses;

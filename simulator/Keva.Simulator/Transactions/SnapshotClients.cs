@@ -1,5 +1,5 @@
+using Keva.Node.Backups.Files;
 using Keva.Node.Contracts;
-using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Simulator.Ranges;
 using Keva.Simulator.Workload;

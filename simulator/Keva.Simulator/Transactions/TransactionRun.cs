@@ -7,7 +7,7 @@ using Keva.Simulator.Ranges;
 using Keva.Simulator.Workload;
 using Keva.Simulator.World;
 using Keva.Store;
-using Keva.Store.Commands;
+using Keva.Store.Spaces;
 using static Keva.Simulator.Rules.Rule;
 using static Keva.Simulator.Transactions.TransactionClients;
 

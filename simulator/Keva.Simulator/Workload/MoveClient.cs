@@ -1,5 +1,6 @@
 using System.Text;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Rules;

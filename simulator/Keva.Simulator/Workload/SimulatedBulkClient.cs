@@ -1,4 +1,5 @@
 using System.Text;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Simulator.World;
 using Keva.Store.Commands;

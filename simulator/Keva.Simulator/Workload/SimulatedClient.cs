@@ -1,5 +1,6 @@
 using System.Text;
 using Keva.Linearizability;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Simulator.Plans;
 using Keva.Simulator.World;

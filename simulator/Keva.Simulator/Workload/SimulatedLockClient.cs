@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Simulator.Rules;
 using Keva.Simulator.World;

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Watching;
 using Keva.Simulator.World;

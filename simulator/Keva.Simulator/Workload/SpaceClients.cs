@@ -1,6 +1,7 @@
 using System.Text;
 using Keva.Linearizability;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
@@ -11,6 +12,7 @@ using Keva.Simulator.Rules;
 using Keva.Simulator.World;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 
 namespace Keva.Simulator.Workload;
 

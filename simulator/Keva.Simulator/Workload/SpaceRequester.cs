@@ -1,11 +1,13 @@
 using System.Buffers.Binary;
 using System.Text;
 using Keva.Linearizability;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Simulator.Rules;
 using Keva.Simulator.World;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 
 namespace Keva.Simulator.Workload;
 

@@ -1,6 +1,6 @@
 using Keva.Journal.Checkpoints;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Service.Operations;
+using Keva.Node.Backups.Files;
+using Keva.Node.Services.Operations;
 
 namespace Keva.Simulator.World;
 

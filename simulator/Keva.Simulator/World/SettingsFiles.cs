@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using Keva.Node.Base.Network;
 using Keva.Node.Configuration;
+using Keva.Node.Hosting.Settings;
 using Keva.Node.Membership;
 using Keva.Raft.Membership;
 using Keva.Simulator.Plans;

@@ -1,4 +1,5 @@
 using Keva.Node.Clustering;
+using Keva.Node.Contracts;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Simulator.Plans;

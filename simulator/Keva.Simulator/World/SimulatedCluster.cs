@@ -1,12 +1,8 @@
 using Keva.Linearizability;
-using Keva.Node.Clustering;
-using Keva.Node.Consensus;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
-using Keva.Node.Gossip;
-using Keva.Node.Membership;
-using Keva.Node.Platform.Memory;
-using Keva.Node.State;
+using Keva.Node.Memory;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;

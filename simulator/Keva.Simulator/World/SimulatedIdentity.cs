@@ -1,5 +1,5 @@
 using Keva.Journal.Directories;
-using Keva.Node.Hosting;
+using Keva.Node.Contracts;
 using Keva.Raft;
 
 namespace Keva.Simulator.World;

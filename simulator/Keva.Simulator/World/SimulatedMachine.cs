@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text;
-using Keva.Node.Configuration;
+using Keva.Node.Base.Network;
 using Keva.Node.Contracts;
 using Keva.Node.Health;
 using Keva.Raft;

@@ -1,9 +1,7 @@
 using System.Globalization;
 using Keva.Journal.Events;
-using Keva.Node.Consensus;
-using Keva.Node.Gateway;
-using Keva.Node.Hosting;
-using Keva.Node.Journaling;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;

@@ -2,7 +2,7 @@ using Keva.Node.Routing;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Simulator.Rules;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Simulator.World;
 

@@ -1,7 +1,8 @@
 using System.Text;
 using System.Text.Unicode;
+using Keva.Cli.Printing;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Arguments;
 
 /// <summary>
 /// Checks that the command-line arguments have reached the program unchanged. .NET reads arguments as UTF-8 and replaces invalid bytes with

@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Arguments;
 
 /// <summary>
 /// Translates the forms that users know from other tools into Keva's own, such as <c>keva put a 1</c> or Petabridge.Cmd's

@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Arguments;
 
 /// <summary>Groups the program's commands by task, for the help.</summary>
 internal static class CommandGroups

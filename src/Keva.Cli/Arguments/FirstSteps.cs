@@ -1,4 +1,4 @@
-namespace Keva.Cli;
+namespace Keva.Cli.Arguments;
 
 /// <summary>What the program tells somebody who runs it for the first time.</summary>
 internal static class FirstSteps

@@ -4,7 +4,7 @@ using System.CommandLine.Help;
 using System.Globalization;
 using System.Text;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Arguments;
 
 /// <summary>
 /// Formats the help of a command. Lists of commands show only the first sentence of each command's description. If a description has a line

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
+using Keva.Cli.Printing;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Arguments;
 
 /// <summary>Prints the help text for <c>--help</c>.</summary>
 internal sealed class HelpTextAction : SynchronousCommandLineAction

@@ -1,6 +1,7 @@
 using System.CommandLine;
+using Keva.Cli.Connection;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Arguments;
 
 /// <summary>
 /// Some options select the node to connect to. Users may write these options before the command, as in etcdctl and kubectl: <c>keva

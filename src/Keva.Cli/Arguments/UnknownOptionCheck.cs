@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Keva.Node.Base.Text;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Arguments;
 
 /// <summary>
 /// Finds misspelt options that would be taken for a key, a value or a name. For example, <c>--formt json</c> must not be read as the key

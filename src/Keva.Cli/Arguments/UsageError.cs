@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Keva.Node.Base.Text;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Arguments;
 
 /// <summary>Explains why a command line cannot be parsed, and points the user to the relevant help.</summary>
 internal static class UsageError

@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
-using Keva.Node.Hosting;
+using Keva.Cli.Printing;
+using Keva.Node.Base;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Arguments;
 
 /// <summary>Prints the version and the Git commit of this program. The nodes that the program starts have the same version.</summary>
 internal sealed class VersionTextAction : SynchronousCommandLineAction

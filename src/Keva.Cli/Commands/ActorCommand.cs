@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using Keva.Api;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 
 namespace Keva.Cli.Commands;
 

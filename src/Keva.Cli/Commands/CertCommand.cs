@@ -2,7 +2,10 @@ using System.CommandLine;
 using System.Globalization;
 using Keva.Cli.Commands.Kubernetes;
 using Keva.Cli.Outputs;
+using Keva.Cli.Printing;
+using Keva.Cli.Security;
 using Keva.Node.Base;
+using Keva.Node.Base.Network;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.KevaToml;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
 using Keva.Cli.Outputs;
+using Keva.Cli.Printing;
 using Keva.Node.Base.Text;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.Layers;

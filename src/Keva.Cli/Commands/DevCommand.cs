@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using System.Globalization;
 using Keva.Cli.Commands.Verification;
 using Keva.Cli.Hosting;
+using Keva.Cli.Printing;
 
 namespace Keva.Cli.Commands;
 

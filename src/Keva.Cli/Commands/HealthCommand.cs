@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Keva.Api;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Client;
 
 namespace Keva.Cli.Commands;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using Keva.Cli.Arguments;
 using Keva.Cli.Commands.Backups;
 using Keva.Cli.Commands.Cluster;
 using Keva.Cli.Commands.Completion;
@@ -15,6 +16,7 @@ using Keva.Cli.Commands.Spaces;
 using Keva.Cli.Commands.Spreading;
 using Keva.Cli.Commands.Usage;
 using Keva.Cli.Commands.Verification;
+using Keva.Cli.Printing;
 
 namespace Keva.Cli.Commands;
 

@@ -1,5 +1,7 @@
 using System.CommandLine;
+using Keva.Cli.Arguments;
 using Keva.Cli.Hosting;
+using Keva.Cli.Printing;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Telemetry;
 

@@ -1,7 +1,9 @@
 using System.Collections;
 using System.CommandLine;
 using Keva.Cli.Hosting;
+using Keva.Cli.Printing;
 using Keva.Node.Configuration;
+using Keva.Node.Hosting.Settings;
 
 namespace Keva.Cli.Commands;
 

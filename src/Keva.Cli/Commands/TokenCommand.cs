@@ -1,10 +1,13 @@
 using System.CommandLine;
 using System.Globalization;
 using Keva.Api;
+using Keva.Cli.Connection;
 using Keva.Cli.Outputs;
+using Keva.Cli.Printing;
+using Keva.Cli.Security;
 using Keva.Client;
 using Keva.Client.Json;
-using Keva.Node.Service.Access;
+using Keva.Node.Services.Access;
 using Spectre.Console;
 
 namespace Keva.Cli.Commands;

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Keva.Cli.Hosting;
 using Keva.Client.Requests;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Connection;
 
 /// <summary>
 /// Leads a command from the default address to the other nodes of <c>keva dev</c>, if the first node does not serve. It asks only the ports

@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Connection;
 
 /// <summary>
 /// The proxy from the environment (<c>http_proxy</c>, <c>no_proxy</c>). It is never used for connections to this machine itself.

@@ -1,6 +1,6 @@
 using System.CommandLine.Completions;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Connection;
 
 /// <summary>
 /// The names of the cluster's members, for tab completion in <c>keva shell</c>. <c>keva shell</c> keeps the list up to date. In other

@@ -1,10 +1,11 @@
 using System.CommandLine;
 using System.Diagnostics.CodeAnalysis;
+using Keva.Cli.Security;
 using Keva.Client;
 using Keva.Client.Requests;
-using Keva.Node.Configuration;
+using Keva.Node.Base.Network;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Connection;
 
 /// <summary>Holds a node's URL together with the source of that URL. If no node answers, the error message names the source.</summary>
 /// <param name="Url">The URL at which clients reach the node.</param>

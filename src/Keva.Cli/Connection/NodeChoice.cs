@@ -1,6 +1,6 @@
 using Keva.Client;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Connection;
 
 /// <summary>Picks one of several addresses, and moves it to the front. If no node answers, the addresses keep their order.</summary>
 internal static class NodeChoice

@@ -1,9 +1,10 @@
 using System.Text.Json.Serialization.Metadata;
+using Keva.Cli.Security;
 using Keva.Client;
 using Keva.Client.Json;
 using Keva.Client.Requests;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Connection;
 
 /// <summary>
 /// Sends requests to one node, using the connection code of Keva's client library. Each request is sent once, so that the user learns at

@@ -1,7 +1,9 @@
 using System.CommandLine;
+using Keva.Cli.Printing;
+using Keva.Cli.Security;
 using Keva.Client;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Connection;
 
 /// <summary>The options that select a node and the output format. All commands that talk to a node have them.</summary>
 internal sealed class NodeOptions

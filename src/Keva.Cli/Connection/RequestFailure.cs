@@ -1,6 +1,7 @@
+using Keva.Cli.Security;
 using Keva.Client;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Connection;
 
 /// <summary>Turns a failed request into a message for the user and an exit code.</summary>
 internal static class RequestFailure

@@ -1,3 +1,4 @@
+using Keva.Cli.Printing;
 using Keva.Journal.Storage;
 using Microsoft.Win32.SafeHandles;
 

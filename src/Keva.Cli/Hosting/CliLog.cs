@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Hosting;
 
 /// <summary>
 /// The messages that the program adds to the log of the node that it runs. Their event ids do not change between releases.

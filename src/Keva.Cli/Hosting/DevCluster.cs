@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Threading.Channels;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Journal.Directories;
 using Keva.Node.Base;
 

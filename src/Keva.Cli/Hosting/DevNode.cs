@@ -1,10 +1,12 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Client;
 using Keva.Journal.Directories;
 using Keva.Journal.Storage;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Answers;
 
 namespace Keva.Cli.Hosting;
 

@@ -2,9 +2,10 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Keva.Cli.Printing;
 using Keva.Journal.Directories;
+using Keva.Node.Backups.Schedule;
 using Keva.Node.Base;
-using Keva.Node.Recovery.Scheduled;
 
 namespace Keva.Cli.Hosting;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
-using Keva.Node.Platform.Memory;
+using Keva.Cli.Printing;
+using Keva.Node.Memory;
 
 namespace Keva.Cli.Hosting;
 

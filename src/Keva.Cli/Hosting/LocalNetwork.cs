@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using Keva.Cli.Printing;
 
 namespace Keva.Cli.Hosting;
 

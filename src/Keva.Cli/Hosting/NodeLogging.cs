@@ -1,4 +1,4 @@
-using Keva.Node.Configuration;
+using Keva.Node.Hosting.Settings;
 using Keva.Node.Telemetry;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;

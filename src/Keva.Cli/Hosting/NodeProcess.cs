@@ -1,10 +1,12 @@
 using System.Runtime.InteropServices;
+using Keva.Cli.Printing;
 using Keva.Etcd.Transport;
 using Keva.Journal.Directories;
 using Keva.Node.Configuration;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Hosting;
-using Keva.Node.Membership;
+using Keva.Node.Hosting.Settings;
 using Keva.Node.Recovery.Unattended;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -2,15 +2,16 @@ using System.Globalization;
 using System.Text.Json;
 using Keva.Cli.Commands.Backups;
 using Keva.Cli.Commands.Cluster;
+using Keva.Cli.Printing;
 using Keva.Journal.Storage;
-using Keva.Node.Configuration;
+using Keva.Node.Backups.Moments;
+using Keva.Node.Backups.Schedule;
+using Keva.Node.Contracts;
 using Keva.Node.Hosting;
-using Keva.Node.Offline;
-using Keva.Node.Recovery.Moments;
-using Keva.Node.Recovery.Repairs.Offline;
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Hosting.Reconciling;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Recovery.Offline;
 using Keva.Node.Recovery.Unattended;
-using Keva.Node.Remoting;
 
 namespace Keva.Cli.Hosting;
 

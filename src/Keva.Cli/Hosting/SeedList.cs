@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Net;
+using Keva.Cli.Printing;
 using Keva.Journal.Storage;
+using Keva.Node.Base.Network;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.KevaToml;
 

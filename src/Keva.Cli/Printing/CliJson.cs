@@ -4,7 +4,7 @@ using Keva.Api;
 using Keva.Cli.Outputs;
 using Keva.Client.Operations;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Printing;
 
 /// <summary>
 /// The generated JSON code for all that the program prints. Unlike <see cref="ApiJson"/>, it also writes the properties that are null.

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Printing;
 
 /// <summary>What happens if the reader of the standard output closes the pipe, as head(1) does after its last line.</summary>
 internal enum ClosedPipe

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Printing;
 
 /// <summary>
 /// Provides access to the standard input. A command reads a value from the standard input if the user passes <c>-</c> in place of that

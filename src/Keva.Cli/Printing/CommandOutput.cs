@@ -6,7 +6,7 @@ using System.Text.Json.Serialization.Metadata;
 using Keva.Cli.Outputs;
 using Spectre.Console.Rendering;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Printing;
 
 /// <summary>Prints the result of a command in the requested format.</summary>
 internal sealed class CommandOutput(OutputFormat format)

@@ -1,7 +1,7 @@
 using Spectre.Console;
 using Spectre.Console.Rendering;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Printing;
 
 /// <summary>A view on the terminal that replaces itself until the user presses q or Ctrl-C. Its last picture then stays.</summary>
 internal sealed class LiveView

@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Printing;
 
 /// <summary>The format in which results are printed.</summary>
 internal enum OutputFormat

@@ -1,6 +1,6 @@
 using Spectre.Console;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Printing;
 
 /// <summary>
 /// Shows a progress indicator on the terminal while a slow action runs. Uses the standard error, so that the standard output contains only

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Printing;
 
 /// <summary>The output of a command could not be written to the standard output.</summary>
 internal sealed class OutputException(string reason) : Exception($"the standard output cannot be written: {reason}");

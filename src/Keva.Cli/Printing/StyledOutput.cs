@@ -1,7 +1,7 @@
 using Spectre.Console;
 using Spectre.Console.Rendering;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Printing;
 
 /// <summary>Prints tables and other styled text to the standard output. A pipe or a file gets the text without escape codes.</summary>
 internal static class StyledOutput

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Printing;
 
 /// <summary>Prints results to the standard output and errors to the standard error. Each error takes one line.</summary>
 internal static class Terminal

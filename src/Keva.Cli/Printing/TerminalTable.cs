@@ -1,6 +1,6 @@
 using Spectre.Console;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Printing;
 
 /// <summary>
 /// The style of tables on a terminal. Tables use few colours, and each colour means the same in every table. No information is conveyed by

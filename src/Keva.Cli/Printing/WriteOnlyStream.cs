@@ -1,6 +1,6 @@
 using Keva.Node.Base;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Printing;
 
 /// <summary>A stream that can only be written to, and that has no buffer.</summary>
 internal abstract class WriteOnlyStream : UnseekableStream

@@ -37,11 +37,11 @@
       <Type Name="Keva.Node.Dispatch.SleepingScheduler" Dynamic="Required All" />
       <Type Name="Keva.Node.Dispatch.TurnDispatcherConfigurator" Dynamic="Required All" />
       <Type Name="Keva.Node.Dispatch.TurnMailbox" Dynamic="Required All" />
-      <Type Name="Keva.Node.Platform.Remoting.Associations.FirstPeerMessage" Dynamic="Required All" />
-      <Type Name="Keva.Node.Platform.Remoting.Associations.LaneTransport" Dynamic="Required All" />
-      <Type Name="Keva.Node.Platform.Remoting.Associations.NoSerializer" Dynamic="Required All" />
-      <Type Name="Keva.Node.Platform.Remoting.Associations.OutgoingBundle" Dynamic="Required All" />
-      <Type Name="Keva.Node.Platform.Remoting.Associations.PeerMessageSerializer" Dynamic="Required All" />
+      <Type Name="Keva.Node.Transport.Associations.FirstPeerMessage" Dynamic="Required All" />
+      <Type Name="Keva.Node.Transport.Associations.LaneTransport" Dynamic="Required All" />
+      <Type Name="Keva.Node.Transport.Associations.NoSerializer" Dynamic="Required All" />
+      <Type Name="Keva.Node.Transport.Associations.OutgoingBundle" Dynamic="Required All" />
+      <Type Name="Keva.Node.Transport.Associations.PeerMessageSerializer" Dynamic="Required All" />
     </Assembly>
   </Application>
 </Directives>

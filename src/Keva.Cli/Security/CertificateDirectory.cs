@@ -6,9 +6,9 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Keva.Cli.Files;
 using Keva.Journal.Storage;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Security;
 
 /// <summary>A certificate that was issued for a node.</summary>
 /// <param name="Node">The node's identity.</param>

@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
+using Keva.Cli.Printing;
 using Keva.Client;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Security;
 
 /// <summary>
 /// Finds the token that the program sends to nodes. The token is never passed as a command-line argument, because all users of a machine

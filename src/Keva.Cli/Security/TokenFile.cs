@@ -1,7 +1,7 @@
 using System.Text;
 using Keva.Journal.Storage;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Security;
 
 /// <summary>
 /// A new file for a token that is about to be created. The file is created before the token. So if the path cannot be written, the command

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Diagnostics.CodeAnalysis;
 using Keva.Client.Access;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 
-namespace Keva.Cli;
+namespace Keva.Cli.Security;
 
 /// <summary>The certificate authorities that the program trusts to issue the nodes' certificates.</summary>
 /// <param name="File">The path of the file with the authorities.</param>

@@ -1,5 +1,5 @@
 using System.Threading.RateLimiting;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Server;
 
 namespace Keva.Etcd.Calls;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Keva.Etcd.Wire;
-using Keva.Node.Service.Locks;
+using Keva.Node.Services.Locks;
 using Keva.Store;
 using Keva.Store.Ranges;
 using static Keva.Etcd.Calls.EtcdErrors;

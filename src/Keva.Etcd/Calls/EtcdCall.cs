@@ -3,9 +3,9 @@ using Google.Protobuf;
 using Keva.Etcd.Wire;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
-using Keva.Node.Platform.Usage;
-using Keva.Node.Service;
-using Keva.Node.Service.Usage;
+using Keva.Node.Memory.Usage;
+using Keva.Node.Services;
+using Keva.Node.Services.Usage;
 using Keva.Store.Ranges;
 using static Keva.Etcd.Calls.EtcdErrors;
 

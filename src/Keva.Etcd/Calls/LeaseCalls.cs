@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using Keva.Etcd.Wire;
 using Keva.Node.Gateway;
-using Keva.Node.Service.Sessions;
+using Keva.Node.Services.Sessions;
 using Keva.Store;
 using Keva.Store.Ranges;
 using static Keva.Etcd.Calls.EtcdErrors;

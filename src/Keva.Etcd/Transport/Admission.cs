@@ -3,8 +3,8 @@ using Grpc.Core;
 using Keva.Node.Base.Network;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
-using Keva.Node.Platform.Security;
-using Keva.Node.Service.Access;
+using Keva.Node.Security;
+using Keva.Node.Services.Access;
 using static Keva.Etcd.Calls.EtcdErrors;
 
 namespace Keva.Etcd.Transport;

@@ -3,7 +3,7 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Keva.Etcd.Calls;
-using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Transport.Codec;
 
 namespace Keva.Etcd.Transport;
 

@@ -1,9 +1,9 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Keva.Node.Fronts.Http.Connections;
 using Keva.Node.Hosting;
-using Keva.Node.Platform.Security;
+using Keva.Node.Http.Connections;
+using Keva.Node.Security;
 
 namespace Keva.Etcd.Transport;
 

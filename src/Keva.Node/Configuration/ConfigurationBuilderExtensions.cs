@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Keva.Node.Configuration.Providers;
 using Microsoft.Extensions.Configuration;
 
 namespace Keva.Node.Configuration;

@@ -1,3 +1,5 @@
+using Keva.Node.Base.Network;
+
 namespace Keva.Node.Configuration;
 
 /// <summary>A member with which a new cluster begins.</summary>

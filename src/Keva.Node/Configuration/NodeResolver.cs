@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Keva.Node.Base;
+using Keva.Node.Base.Network;
 using Keva.Node.Base.Text;
 using Keva.Node.Configuration.KevaToml;
 

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using Keva.Node.Base.Network;
 using Keva.Node.Configuration.Layers;
+using Keva.Node.Hosting.Settings;
 
 namespace Keva.Node.Configuration;
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Keva.Node.Hosting.Settings;
 
 namespace Keva.Node.Configuration;
 

@@ -1,6 +1,6 @@
 using Keva.Raft;
 
-namespace Keva.Node.Gateway.Events;
+namespace Keva.Node.Contracts;
 
 /// <summary>The kinds of events in the cluster, as one node sees them.</summary>
 internal enum ClusterEventKind

@@ -1,9 +1,11 @@
-using Keva.Node.Consensus;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Contracts.Statistics;
+using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Gateway;
+namespace Keva.Node.Contracts;
 
 /// <summary>The latest view of the cluster, readable from any thread. Only the gateway actor writes it.</summary>
 internal sealed class ClusterViewHolder(ClusterView initial)

@@ -1,5 +1,3 @@
-using Keva.Node.Remoting;
-
 namespace Keva.Node.Contracts;
 
 /// <summary>

@@ -1,7 +1,8 @@
+using Keva.Node.Clustering;
 using Keva.Raft;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Clustering;
+namespace Keva.Node.Contracts;
 
 /// <summary>
 /// Access to Akka.Cluster. All methods return at once. Their effects show up later in the member lists that <see cref="Watch"/> reports.

@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 
-namespace Keva.Node.Gateway.Events;
+namespace Keva.Node.Contracts;
 
 /// <summary>The events of the cluster, as this node sees them. Works without a leader. Can be called from any thread.</summary>
 internal interface IClusterEvents

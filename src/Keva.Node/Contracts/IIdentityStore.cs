@@ -1,6 +1,6 @@
 using Keva.Journal.Directories;
 
-namespace Keva.Node.Hosting;
+namespace Keva.Node.Contracts;
 
 /// <summary>Stores a node's identity.</summary>
 internal interface IIdentityStore

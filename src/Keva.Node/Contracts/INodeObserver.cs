@@ -2,7 +2,7 @@ using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Store;
 
-namespace Keva.Node.Hosting;
+namespace Keva.Node.Contracts;
 
 /// <summary>
 /// Observes a running node without changing it. Each method is called by the actor that owns the object passed to the method. The observer

@@ -1,5 +1,4 @@
 using Keva.Node.Gateway;
-using Keva.Node.Remoting;
 
 namespace Keva.Node.Contracts;
 

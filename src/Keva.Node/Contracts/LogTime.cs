@@ -1,4 +1,4 @@
-namespace Keva.Node.Consensus;
+namespace Keva.Node.Contracts;
 
 /// <summary>
 /// The time on the leader's clock, as this node last heard it. The leader stamps log commands with its time, and that time decides when

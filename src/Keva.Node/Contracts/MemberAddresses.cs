@@ -1,4 +1,4 @@
-namespace Keva.Node.Consensus;
+namespace Keva.Node.Contracts;
 
 /// <summary>The addresses of a member, each as <c>host:port</c>.</summary>
 internal sealed record MemberAddresses(string PeerAddress, string HttpAddress);

@@ -1,4 +1,4 @@
-using Keva.Node.Hosting;
+using Keva.Node.Contracts.Messages;
 
 namespace Keva.Node.Contracts;
 

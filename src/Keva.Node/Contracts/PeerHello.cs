@@ -2,11 +2,12 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using Keva.Node.Security.Tls;
+using Keva.Node.Transport;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Remoting;
+namespace Keva.Node.Contracts;
 
 /// <summary>
 /// The purpose of a connection. One connection carries log entries and snapshots. Heartbeats, votes and answers use a second connection, so

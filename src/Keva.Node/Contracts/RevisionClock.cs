@@ -1,4 +1,4 @@
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Placement.Counters;
 
 namespace Keva.Node.Contracts;
 

@@ -1,4 +1,4 @@
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Dispatch;
 
 /// <summary>
 /// Counts the client requests in progress, as a measure of load. If there are few, a single thread should run all processing stages of a

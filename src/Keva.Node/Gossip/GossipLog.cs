@@ -1,10 +1,9 @@
 using Keva.Node.Base;
 using Keva.Node.Base.Text;
-using Keva.Node.Gossip;
 using Keva.Serf;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Platform.Gossip;
+namespace Keva.Node.Gossip;
 
 /// <summary>Logs the important events of the gossip.</summary>
 internal sealed class GossipLog(ILogger logger, string ownName)

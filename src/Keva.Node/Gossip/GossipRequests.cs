@@ -1,9 +1,8 @@
 using System.Net;
 using System.Threading.Channels;
-using Keva.Node.Gossip;
 using Keva.Serf;
 
-namespace Keva.Node.Platform.Gossip;
+namespace Keva.Node.Gossip;
 
 // The requests that GossipService sends to the gossip actor. If a request fails, the answer is a failure with a GossipException.
 

@@ -1,8 +1,7 @@
 using System.Threading.Channels;
-using Keva.Node.Gossip;
 using Keva.Serf;
 
-namespace Keva.Node.Platform.Gossip;
+namespace Keva.Node.Gossip;
 
 /// <summary>
 /// The subscribers to gossip notifications (<see cref="GossipNews"/>). If a subscriber's channel is full, the subscriber misses

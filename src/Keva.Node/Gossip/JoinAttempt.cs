@@ -1,8 +1,7 @@
 using System.Net;
-using Keva.Node.Gossip;
 using Keva.Serf;
 
-namespace Keva.Node.Platform.Gossip;
+namespace Keva.Node.Gossip;
 
 /// <summary>
 /// One attempt to join the nodes at some addresses. First each address is resolved to its IP endpoints, then all endpoints are tried. An

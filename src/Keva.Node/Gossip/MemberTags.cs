@@ -1,17 +1,15 @@
 using System.Globalization;
 using System.Net;
 using Keva.Node.Base;
+using Keva.Node.Base.Network;
 using Keva.Node.Base.Text;
-using Keva.Node.Configuration;
-using Keva.Node.Gossip;
-using Keva.Node.Hosting;
-using Keva.Node.Platform.Remoting.Tcp;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Serf;
 
-namespace Keva.Node.Platform.Gossip;
+namespace Keva.Node.Gossip;
 
 /// <summary>
 /// The tags with which a node describes itself. <c>role=keva</c> marks a Keva node. <c>cluster=NAME/ID</c> names the node's cluster; the id

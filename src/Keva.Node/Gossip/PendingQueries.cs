@@ -1,8 +1,7 @@
 using System.Threading.Channels;
-using Keva.Node.Gossip;
 using Keva.Serf;
 
-namespace Keva.Node.Platform.Gossip;
+namespace Keva.Node.Gossip;
 
 /// <summary>The queries that operators have started on this node and that are still waiting for answers.</summary>
 internal sealed class PendingQueries

@@ -1,6 +1,6 @@
-using Keva.Node.Gossip;
+using Keva.Node.Contracts.Messages;
 
-namespace Keva.Node.Platform.Gossip;
+namespace Keva.Node.Gossip;
 
 /// <summary>
 /// Decides which seed addresses the gossip actor contacts next, and when. While this node knows no other live node, it contacts all seeds.

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Keva.Node.Base.Text;
-using Keva.Node.Platform.Admission;
-using Keva.Node.Platform.Gossip;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Security.Admission;
 using Keva.Serf;
+using Keva.Serf.Queries;
 
 namespace Keva.Node.Gossip;
 

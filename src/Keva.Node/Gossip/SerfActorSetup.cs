@@ -1,4 +1,5 @@
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Security.Tls;
 using Keva.Raft;
 using Keva.Serf;

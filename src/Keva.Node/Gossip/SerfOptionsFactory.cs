@@ -1,8 +1,7 @@
-using Keva.Node.Gossip;
 using Keva.Node.Security.Tls;
 using Keva.Serf;
 
-namespace Keva.Node.Platform.Gossip;
+namespace Keva.Node.Gossip;
 
 /// <summary>Converts the gossip settings into the options of the protocol.</summary>
 internal static class SerfOptionsFactory

@@ -1,10 +1,11 @@
 using Akka.Actor;
 using Keva.Node.Base;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
-using Keva.Node.Gateway;
-using Keva.Node.State;
-using Keva.Node.Watching;
+using Keva.Node.Group.Checkpoints;
+using Keva.Node.Group.Consensus;
+using Keva.Node.Group.Snapshots;
+using Keva.Node.Group.Watching;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;

@@ -1,17 +1,18 @@
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Dispatch;
-using Keva.Node.Gateway;
+using Keva.Node.Group.Checkpoints;
+using Keva.Node.Group.Consensus;
 using Keva.Node.Group.Feeds;
-using Keva.Node.Hosting;
-using Keva.Node.Journaling;
-using Keva.Node.Platform.Fitness;
-using Keva.Node.Platform.Memory;
-using Keva.Node.State;
+using Keva.Node.Group.Requests;
+using Keva.Node.Health.Fitness;
+using Keva.Node.Memory;
 using Keva.Raft;
 using Keva.Raft.Driver;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Group;
 

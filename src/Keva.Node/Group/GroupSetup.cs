@@ -1,16 +1,14 @@
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Node.Contracts;
-using Keva.Node.Gateway;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Group.Consensus;
 using Keva.Node.Group.Feeds;
-using Keva.Node.Group.Membership;
 using Keva.Node.Group.Quarantines;
+using Keva.Node.Group.State;
+using Keva.Node.Health.Fitness;
 using Keva.Node.Journaling;
-using Keva.Node.Membership;
-using Keva.Node.Platform.Fitness;
-using Keva.Node.Platform.Memory;
-using Keva.Node.State;
+using Keva.Node.Memory;
 using Keva.Raft.Membership;
 using Microsoft.Extensions.Logging;
 

@@ -1,17 +1,17 @@
 using Akka.Actor;
-using Keva.Node.Consensus;
+using Keva.Node.Base.Tracing;
+using Keva.Node.Contracts;
 using Keva.Node.Contracts.Messages;
-using Keva.Node.Gateway.Events;
+using Keva.Node.Contracts.Statistics;
+using Keva.Node.Gateway;
+using Keva.Node.Group.Events;
 using Keva.Node.Group.Requests;
-using Keva.Node.State;
-using Keva.Node.Telemetry.Tracing;
-using Keva.Node.Watching;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Messages;
 using Keva.Store;
 
-namespace Keva.Node.Gateway;
+namespace Keva.Node.Group;
 
 /// <summary>
 /// Passes the requests of users on to the cluster, and keeps track of each request until it is answered.

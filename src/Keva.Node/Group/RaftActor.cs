@@ -1,22 +1,17 @@
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Node.Base;
-using Keva.Node.Clustering;
 using Keva.Node.Contracts;
 using Keva.Node.Contracts.Messages;
-using Keva.Node.Gossip;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Group.Capacity;
 using Keva.Node.Group.Consensus;
 using Keva.Node.Group.FailureDetection;
 using Keva.Node.Group.Handover;
-using Keva.Node.Group.Membership;
 using Keva.Node.Group.Quarantines;
-using Keva.Node.Hosting;
-using Keva.Node.Membership;
-using Keva.Node.Platform.Fitness;
-using Keva.Node.Platform.Memory;
-using Keva.Node.Remoting;
-using Keva.Node.State;
+using Keva.Node.Group.Upgrades;
+using Keva.Node.Health.Fitness;
+using Keva.Node.Memory;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;
@@ -24,7 +19,7 @@ using Keva.Raft.Messages;
 using Keva.Store.Commands;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Consensus;
+namespace Keva.Node.Group;
 
 /// <summary>
 /// Runs a <see cref="RaftDriver"/>. Every message is an input for the driver. The actor first passes all waiting messages to the driver,

@@ -3,18 +3,17 @@ using Akka.Actor;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Base;
 using Keva.Node.Base.Text;
-using Keva.Node.Consensus;
 using Keva.Node.Contracts;
 using Keva.Node.Contracts.Messages;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Group.Capacity;
 using Keva.Node.Group.Checkpoints;
 using Keva.Node.Group.Expiry;
 using Keva.Node.Group.Feeds;
 using Keva.Node.Group.State;
 using Keva.Node.Group.Watching;
-using Keva.Node.Hosting;
 using Keva.Node.Journaling;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
@@ -22,9 +21,10 @@ using Keva.Raft.Messages;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Rounds;
+using Keva.Store.Spaces;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.State;
+namespace Keva.Node.Group;
 
 /// <summary>The settings and dependencies of a <see cref="StoreActor"/>.</summary>
 /// <param name="State">The state that was loaded from the checkpoint.</param>

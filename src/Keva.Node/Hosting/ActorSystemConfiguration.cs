@@ -1,7 +1,7 @@
 using System.Globalization;
 using Akka.Configuration;
-using Keva.Node.Configuration;
-using Keva.Node.Placement.Stops;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Membership.Stops;
 
 namespace Keva.Node.Hosting;
 

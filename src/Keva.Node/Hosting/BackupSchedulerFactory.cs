@@ -1,10 +1,10 @@
 using Keva.Journal.Directories;
 using Keva.Journal.Storage;
-using Keva.Node.Configuration;
-using Keva.Node.Platform.Telemetry.Measuring;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Scheduled;
-using Keva.Node.Service;
+using Keva.Node.Backups.Schedule;
+using Keva.Node.Backups.Transfer;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Services;
+using Keva.Node.Telemetry.Measuring;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Hosting;

@@ -1,10 +1,11 @@
-using Keva.Node.Configuration;
-using Keva.Node.Fronts.Http.Connections;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Platform.Usage;
-using Keva.Node.Service;
-using Keva.Node.Service.Access;
-using Keva.Node.State;
+using Keva.Node.Contracts.Statistics;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Http.Connections;
+using Keva.Node.Http.Server;
+using Keva.Node.Memory.Usage;
+using Keva.Node.Services;
+using Keva.Node.Services.Access;
+using Keva.Node.Telemetry.Measuring;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Hosting;

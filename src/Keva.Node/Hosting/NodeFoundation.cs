@@ -1,12 +1,11 @@
 using Keva.Journal.Directories;
-using Keva.Node.Configuration;
 using Keva.Node.Gossip;
 using Keva.Node.Hosting.Settings;
-using Keva.Node.Platform.Admission;
-using Keva.Node.Platform.Remoting;
-using Keva.Node.Platform.Remoting.Tcp;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
+using Keva.Node.Security.Admission;
 using Keva.Node.Security.Tls;
+using Keva.Node.Transport;
+using Keva.Node.Transport.Tcp;
 using Keva.Raft;
 
 namespace Keva.Node.Hosting;

@@ -2,12 +2,10 @@ using System.Runtime.CompilerServices;
 using Akka.Configuration;
 using Keva.Journal;
 using Keva.Journal.Directories;
-using Keva.Node.Configuration;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Journaling;
 using Keva.Node.Journaling.Sql;
-using Keva.Node.Platform.Journaling.Sql;
-using Keva.Node.Platform.Telemetry;
+using Keva.Node.Telemetry;
 
 namespace Keva.Node.Hosting;
 

@@ -1,9 +1,10 @@
 using Keva.Journal.Checkpoints;
-using Keva.Node.Clustering;
+using Keva.Node.Base;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gossip;
 using Keva.Node.Journaling;
-using Keva.Node.Remoting;
+using Keva.Node.Transport;
 using Keva.Raft;
 using Microsoft.Extensions.Logging;
 

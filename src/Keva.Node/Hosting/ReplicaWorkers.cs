@@ -1,13 +1,12 @@
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Backups.Files;
 using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
-using Keva.Node.Gateway;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Placement.Repairs;
 using Keva.Node.Placement.Replicas;
+using Keva.Node.Recovery.Replicas;
 using Keva.Raft.Driver;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Hosting;
 

@@ -1,10 +1,10 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
-using Keva.Node.Configuration;
 using Keva.Node.Dispatch;
-using Keva.Node.Platform.Clustering;
-using Keva.Node.Platform.Remoting.Associations;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Membership.Clustering;
+using Keva.Node.Transport.Associations;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 

@@ -5,7 +5,7 @@ using Keva.Journal.Sqlite;
 using Keva.Journal.Storage;
 using Keva.Node.Base;
 using Keva.Node.Base.Text;
-using Keva.Node.Recovery.Repairs.Offline;
+using Keva.Node.Recovery.Offline;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;

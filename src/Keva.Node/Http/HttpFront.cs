@@ -1,18 +1,18 @@
-using Keva.Node.Fronts.Http.Dashboard;
-using Keva.Node.Fronts.Http.Routes.Cluster;
-using Keva.Node.Fronts.Http.Routes.Keys;
-using Keva.Node.Fronts.Http.Routes.Placement;
-using Keva.Node.Fronts.Http.Server;
+using Keva.Node.Backups.Copies;
+using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Gossip.Http;
-using Keva.Node.Platform.Telemetry;
-using Keva.Node.Recovery.Following;
-using Keva.Node.Service;
-using Keva.Node.Service.Access;
+using Keva.Node.Http.Dashboard;
+using Keva.Node.Http.Routes.Cluster;
+using Keva.Node.Http.Routes.Gossip;
+using Keva.Node.Http.Routes.Keys;
+using Keva.Node.Http.Routes.Placement;
+using Keva.Node.Http.Server;
+using Keva.Node.Services;
+using Keva.Node.Services.Access;
+using Keva.Node.Telemetry;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Fronts.Http;
+namespace Keva.Node.Http;
 
 /// <summary>Creates a node's web server with all its routes. <see cref="HttpRouter"/> adds the routes for keys and for health.</summary>
 internal static class HttpFront

@@ -10,7 +10,8 @@ namespace Keva.Node.Journaling;
 /// <see cref="Akka.Persistence.WriteMessages"/>. Raft needs the following guarantees, which Akka.Persistence does not require of a journal.
 /// Writes become durable in the order in which they arrive, even if several are in progress. The journal confirms a write only when a power
 /// failure cannot undo it. While a disk is full or a database is unavailable, the journal waits, and reports this with
-/// <see cref="Consensus.JournalStalled"/> and <see cref="Consensus.JournalResumed"/>. Any other failure stops the journal.
+/// <see cref="Contracts.Messages.JournalStalled"/> and <see cref="Contracts.Messages.JournalResumed"/>. Any other failure stops the
+/// journal.
 /// </summary>
 /// <param name="Name">The journal's name in error messages.</param>
 /// <param name="Props">Creates the actor.</param>

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Persistence;
 using Keva.Journal;
 using Keva.Journal.Events;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Raft;
 

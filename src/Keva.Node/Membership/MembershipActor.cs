@@ -1,12 +1,9 @@
 using Akka.Actor;
 using Akka.Hosting;
-using Keva.Node.Clustering;
-using Keva.Node.Consensus;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gossip;
-using Keva.Node.Hosting;
-using Keva.Node.Platform.Bootstrap;
-using Keva.Node.Remoting;
+using Keva.Node.Membership.Joining;
 using Keva.Raft;
 
 namespace Keva.Node.Membership;

@@ -1,9 +1,8 @@
 using Akka.Actor;
 using Keva.Journal.Directories;
 using Keva.Node.Contracts;
-using Keva.Node.Gateway;
 using Keva.Node.Hosting;
-using Keva.Node.Remoting;
+using Keva.Node.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Membership;

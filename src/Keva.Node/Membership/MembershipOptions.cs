@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
+using Keva.Node.Base;
+using Keva.Node.Base.Network;
 using Keva.Node.Configuration;
-using Keva.Node.Hosting;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
 using Keva.Node.Security.Tls;
+using Keva.Node.Transport;
 using Keva.Store.Commands;
 
 namespace Keva.Node.Membership;

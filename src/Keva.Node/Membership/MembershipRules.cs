@@ -1,10 +1,11 @@
-using Keva.Node.Consensus;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Group.Consensus;
-using Keva.Node.Membership;
+using Keva.Node.Group.Upgrades;
+using Keva.Node.Membership.Votes;
 using Keva.Raft;
 using Keva.Raft.Driver;
 
-namespace Keva.Node.Group.Membership;
+namespace Keva.Node.Membership;
 
 /// <param name="settings">The rules by which the leader adds and removes members.</param>
 /// <param name="downAfter">How long a node may be without contact before its application's actors are considered dead.</param>

@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace Keva.Node.Platform.Memory;
+namespace Keva.Node.Memory;
 
 /// <summary>Finds mistakes in <c>store.evict-prefixes</c>. Such prefixes are valid, so the node only warns of them.</summary>
 internal static class EvictPrefixCheck

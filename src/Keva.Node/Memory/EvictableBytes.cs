@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Keva.Node.Platform.Memory;
+namespace Keva.Node.Memory;
 
 /// <summary>How many bytes a replica could evict, by the time that its keys have left to live.</summary>
 /// <param name="UsedBytes">The replica's use when it counted its keys.</param>

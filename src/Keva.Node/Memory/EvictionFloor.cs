@@ -1,6 +1,6 @@
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Memory;
+namespace Keva.Node.Memory;
 
 /// <summary>
 /// Divides the bytes that a node must free among its Raft groups, so that the keys with the least time to live go first, in whichever group

@@ -1,6 +1,6 @@
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Memory;
+namespace Keva.Node.Memory;
 
 /// <summary>
 /// The voter with the least capacity limits the whole cluster. So a learner must have enough capacity before it may vote.

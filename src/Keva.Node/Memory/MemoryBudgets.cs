@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Keva.Node.Platform.Memory;
+namespace Keva.Node.Memory;
 
 /// <summary>How many bytes a node may use for each purpose, in all its Raft groups together.</summary>
 internal sealed record MemoryBudgets

@@ -3,7 +3,7 @@ using System.Text;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Memory;
+namespace Keva.Node.Memory;
 
 /// <summary>Adds up the memory that the Raft groups of a node use. Any thread may use this class.</summary>
 internal sealed class NodeMemory(MemoryBudgets budgets)

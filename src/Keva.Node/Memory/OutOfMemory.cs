@@ -1,6 +1,6 @@
 using Keva.Node.Base.Text;
 
-namespace Keva.Node.Platform.Memory;
+namespace Keva.Node.Memory;
 
 /// <summary>Tells an operator what to do when the process has no memory left.</summary>
 internal static class OutOfMemory

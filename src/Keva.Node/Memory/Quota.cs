@@ -3,7 +3,7 @@ using System.Text;
 using Keva.Node.Base.Text;
 using Keva.Node.Configuration.Hocon;
 
-namespace Keva.Node.Platform.Memory;
+namespace Keva.Node.Memory;
 
 /// <summary>A limit on the data of one prefix on this node: an item of <c>store.quotas</c>.</summary>
 internal sealed record Quota(string Prefix, long MaxBytes)

@@ -1,4 +1,4 @@
-namespace Keva.Node.Platform.Memory;
+namespace Keva.Node.Memory;
 
 /// <summary>One number of bytes for each quota. One actor writes a group's numbers, and any thread may read them.</summary>
 /// <param name="total">The node's counters, which add up the counters of its groups; null if these are the node's counters.</param>

@@ -1,4 +1,4 @@
-namespace Keva.Node.Platform.Memory;
+namespace Keva.Node.Memory;
 
 /// <summary>Divides the memory for chunks of snapshots among the transfers of all Raft groups. Any thread may use this class.</summary>
 internal sealed class SnapshotWindows(long budgetBytes)

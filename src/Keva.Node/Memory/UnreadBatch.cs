@@ -1,7 +1,7 @@
 using Keva.Node.Contracts;
 using Keva.Node.Watching;
 
-namespace Keva.Node.Platform.Memory;
+namespace Keva.Node.Memory;
 
 /// <summary>A batch of changes in the <see cref="WatchBacklog"/>, with its encodings. It changes only within the backlog's lock.</summary>
 internal sealed class UnreadBatch(KeyChanges batch)

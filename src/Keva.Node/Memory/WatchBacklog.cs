@@ -5,7 +5,7 @@ using Keva.Node.Base;
 using Keva.Node.Contracts;
 using Keva.Node.Watching;
 
-namespace Keva.Node.Platform.Memory;
+namespace Keva.Node.Memory;
 
 /// <summary>
 /// Limits the memory that unread changes take, for all watchers of a node together. A change counts once, however many watchers wait for

@@ -1,7 +1,7 @@
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Store;
 using Keva.Store.Batches;
+using Keva.Store.Idempotency;
 
 namespace Keva.Node.Routing;
 

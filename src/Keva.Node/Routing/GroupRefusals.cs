@@ -1,7 +1,7 @@
 using Keva.Node.Base.Text;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing;
 

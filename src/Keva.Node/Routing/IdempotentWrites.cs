@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using System.Numerics;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Idempotency;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing;
 

@@ -2,8 +2,8 @@ using System.Text;
 using Keva.Node.Gateway;
 using Keva.Node.Group.State;
 using Keva.Node.Group.Watching;
-using Keva.Node.State;
 using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing;
 

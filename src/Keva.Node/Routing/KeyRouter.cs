@@ -1,11 +1,13 @@
 using Keva.Api;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
 using Keva.Node.Routing.Rounds;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Batches;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing;
 

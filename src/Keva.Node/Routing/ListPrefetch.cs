@@ -1,5 +1,6 @@
 using Keva.Node.Gateway;
 using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing;
 

@@ -1,11 +1,11 @@
 using Akka.Actor;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Group.State;
-using Keva.Node.Remoting;
 using Keva.Node.Routing.Forwarding;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing;
 

@@ -3,6 +3,7 @@ using Keva.Node.Health;
 using Keva.Raft.Messages;
 using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing;
 

@@ -1,7 +1,7 @@
 using Keva.Node.Gateway;
 using Keva.Node.Routing.Merging;
 using Keva.Node.Watching;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing;
 

@@ -3,6 +3,7 @@ using Keva.Node.Routing.Rounds;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing;
 

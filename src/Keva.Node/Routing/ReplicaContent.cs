@@ -1,5 +1,5 @@
-using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing;
 

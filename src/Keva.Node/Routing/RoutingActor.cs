@@ -1,17 +1,17 @@
 using Akka.Actor;
 using Keva.Api;
-using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Group;
 using Keva.Node.Group.Feeds;
 using Keva.Node.Group.State;
 using Keva.Node.Group.Watching;
-using Keva.Node.Remoting;
 using Keva.Node.Routing.Forwarding;
 using Keva.Node.Routing.Merging;
 using Keva.Node.Routing.Rounds;
-using Keva.Store;
+using Keva.Node.Transport;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing;
 

@@ -4,9 +4,7 @@ using Akka.Actor;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Contracts;
 using Keva.Node.Contracts.Statistics;
-using Keva.Node.Gateway;
-using Keva.Node.State;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing;
 

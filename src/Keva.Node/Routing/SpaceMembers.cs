@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Keva.Raft;
 using Keva.Raft.Membership;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing;
 

@@ -2,7 +2,7 @@ using Keva.Node.Gateway;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing;
 

@@ -1,6 +1,7 @@
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
-using Keva.Node.State;
 using Keva.Raft;
 
 namespace Keva.Node.Routing;

@@ -2,6 +2,8 @@ using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Idempotency;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing;
 

@@ -3,10 +3,11 @@ using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Routing.Rounds;
-using Keva.Store;
 using Keva.Store.Batches;
 using Keva.Store.Commands;
+using Keva.Store.Idempotency;
 using Keva.Store.Rounds;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing;
 

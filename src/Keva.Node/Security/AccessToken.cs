@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 using Keva.Node.Gateway;
 using Keva.Store;
 
-namespace Keva.Node.Platform.Security;
+namespace Keva.Node.Security;
 
 /// <summary>A token as the cluster stores it. The cluster stores only a hash of the token's secret.</summary>
 /// <param name="Name">The name, for people and logs.</param>

@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace Keva.Node.Platform.Security;
+namespace Keva.Node.Security;
 
 /// <summary>What requests without a token may do in a cluster that has tokens, and who sends such requests to this node.</summary>
 /// <param name="Requests">The number of requests without a token since the node started.</param>

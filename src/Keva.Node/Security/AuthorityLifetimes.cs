@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 
-namespace Keva.Node.Platform.Security;
+namespace Keva.Node.Security;
 
 /// <summary>
 /// Notifies open connections when their authority is removed, because TLS verifies a certificate only in the handshake. Thread-safe.

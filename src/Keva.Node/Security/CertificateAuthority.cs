@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Keva.Node.Platform.Security;
+namespace Keva.Node.Security;
 
 /// <summary>A certificate and its private key, both in PEM. The key is a secret.</summary>
 internal sealed record IssuedCertificate(string Certificate, string Key);

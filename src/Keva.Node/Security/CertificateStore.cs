@@ -4,7 +4,7 @@ using Keva.Node.Security.Tls;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Keva.Node.Platform.Security;
+namespace Keva.Node.Security;
 
 /// <summary>
 /// The node's certificate. This class reads the certificate again when its files change. A renewal writes the files one after the other, so

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Keva.Node.Platform.Security;
+namespace Keva.Node.Security;
 
 /// <summary>
 /// The keys to which a right applies. A pattern that ends with a star matches all keys with that prefix; any other pattern matches one key.

@@ -2,7 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Keva.Node.Base.Text;
 
-namespace Keva.Node.Platform.Security;
+namespace Keva.Node.Security;
 
 /// <summary>Decides whether a certificate proves that its owner is a node of this cluster, and which node.</summary>
 internal static class PeerTrust

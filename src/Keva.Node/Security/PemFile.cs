@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Keva.Node.Configuration.Layers;
 
-namespace Keva.Node.Platform.Security;
+namespace Keva.Node.Security;
 
 /// <summary>The content of a file that should be in PEM (RFC 7468). It may contain a secret, so no error message quotes it.</summary>
 /// <param name="Setting">The setting that names the file.</param>

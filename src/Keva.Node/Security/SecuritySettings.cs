@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using Keva.Node.Configuration.Layers;
-using Keva.Node.Platform.Admission;
-using Keva.Node.Service.Access;
+using Keva.Node.Security.Admission;
+using Keva.Node.Security.Tls;
 
-namespace Keva.Node.Security.Tls;
+namespace Keva.Node.Security;
 
 /// <summary>
 /// The settings under <c>security</c>. Three of them name the files that enable TLS, both for users and between nodes. Set either all three

@@ -3,7 +3,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using Keva.Node.Base;
 
-namespace Keva.Node.Platform.Security;
+namespace Keva.Node.Security;
 
 /// <summary>
 /// Performs a TLS handshake in memory, in which client and server both present the same certificate. The operating system decides which key

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Keva.Node.Platform.Security;
+namespace Keva.Node.Security;
 
 /// <summary>
 /// The secret that a client sends. It has 256 random bits. Nobody can guess such a secret, so the cluster can store a plain hash and needs

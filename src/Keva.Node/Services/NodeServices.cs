@@ -2,18 +2,18 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Security;
 using Keva.Node.Routing;
-using Keva.Node.Service.Access;
-using Keva.Node.Service.Keys;
-using Keva.Node.Service.Locks;
-using Keva.Node.Service.Operations;
-using Keva.Node.Service.Sessions;
-using Keva.Node.Service.Usage;
-using Keva.Node.Service.Versions;
+using Keva.Node.Security;
+using Keva.Node.Services.Access;
+using Keva.Node.Services.Keys;
+using Keva.Node.Services.Locks;
+using Keva.Node.Services.Operations;
+using Keva.Node.Services.Sessions;
+using Keva.Node.Services.Usage;
+using Keva.Node.Services.Versions;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Service;
+namespace Keva.Node.Services;
 
 /// <summary>
 /// All that a client can ask of a node. HTTP, etcd's port, an embedding application and the simulator get this object, so each right, limit

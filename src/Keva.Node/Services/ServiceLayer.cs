@@ -1,20 +1,20 @@
 using Akka.Actor;
-using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Dispatch;
+using Keva.Node.Group;
 using Keva.Node.Group.Requests;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Node.Routing.Merging;
 using Keva.Node.Routing.Rounds;
-using Keva.Node.Service.Access;
-using Keva.Node.Service.Keys;
-using Keva.Node.Service.Locks;
-using Keva.Node.Service.Operations;
-using Keva.Node.Service.Sessions;
-using Keva.Node.Service.Usage;
+using Keva.Node.Services.Access;
+using Keva.Node.Services.Keys;
+using Keva.Node.Services.Locks;
+using Keva.Node.Services.Operations;
+using Keva.Node.Services.Sessions;
+using Keva.Node.Services.Usage;
 
-namespace Keva.Node.Service;
+namespace Keva.Node.Services;
 
 /// <summary>
 /// Assembles the one path that all clients' requests take: first the rules and limits, then the router, then the gateway of a Raft group or

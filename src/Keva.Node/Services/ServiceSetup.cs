@@ -1,18 +1,18 @@
 using Akka.Actor;
 using Akka.Hosting;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Gateway;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Group.Feeds;
-using Keva.Node.Hosting;
+using Keva.Node.Memory;
 using Keva.Node.Placement.Moves;
-using Keva.Node.Platform.Admission;
-using Keva.Node.Platform.Memory;
 using Keva.Node.Routing;
-using Keva.Node.Service.Keys;
+using Keva.Node.Security.Admission;
+using Keva.Node.Services.Keys;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Keva.Node.Service;
+namespace Keva.Node.Services;
 
 /// <summary>What the <see cref="ServiceLayer"/> needs from a running node.</summary>
 internal sealed record ServiceSetup

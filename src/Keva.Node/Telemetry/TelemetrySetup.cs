@@ -1,7 +1,6 @@
-using Keva.Node.Telemetry;
 using Keva.Node.Telemetry.Warnings;
 
-namespace Keva.Node.Platform.Telemetry;
+namespace Keva.Node.Telemetry;
 
 /// <summary>What a node's telemetry needs to know.</summary>
 /// <param name="Node">The node's name. Metrics, traces and logs contain it.</param>

@@ -1,8 +1,9 @@
+using Keva.Node.Contracts;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Remoting;
+namespace Keva.Node.Transport;
 
 /// <summary>
 /// Decides whether two nodes may talk to each other, based on their handshakes. This protects against operator mistakes: a wrong address,

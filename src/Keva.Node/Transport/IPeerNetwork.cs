@@ -1,7 +1,8 @@
+using Keva.Node.Contracts;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Remoting;
+namespace Keva.Node.Transport;
 
 /// <summary>
 /// A node's access to the network between nodes. A connection carries messages in one direction only, from the node that opened it to the

@@ -2,19 +2,16 @@ using System.Collections.Frozen;
 using System.Net;
 using Akka.Actor;
 using Keva.Node.Base.Network;
-using Keva.Node.Consensus;
 using Keva.Node.Contracts;
-using Keva.Node.Membership;
-using Keva.Node.Platform.Admission;
-using Keva.Node.Platform.Bootstrap;
-using Keva.Node.Platform.Fitness;
-using Keva.Node.Platform.Remoting;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Health.Fitness;
+using Keva.Node.Security.Admission;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Remoting;
+namespace Keva.Node.Transport;
 
 /// <summary>
 /// Handles connections from other nodes, on the network layer's threads. Decides which peers to accept, and passes messages on to the

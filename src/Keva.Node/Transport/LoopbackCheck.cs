@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using Keva.Node.Configuration;
+using Keva.Node.Base.Network;
 
-namespace Keva.Node.Platform.Remoting;
+namespace Keva.Node.Transport;
 
 /// <summary>
 /// Detects a common mistake. In many <c>/etc/hosts</c> files, a machine's own name stands for a loopback address. A node that listens on

@@ -1,8 +1,8 @@
-using Keva.Node.Remoting;
+using Keva.Node.Contracts.Messages;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Remoting;
+namespace Keva.Node.Transport;
 
 /// <summary>Asks a <see cref="PeerActor"/> to send forwarded requests or answers, as soon as its connection accepts more.</summary>
 /// <param name="Backlog">Counts each message until the message is sent or dropped.</param>

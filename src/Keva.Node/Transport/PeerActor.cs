@@ -1,9 +1,10 @@
 using Akka.Actor;
-using Keva.Node.Platform.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Remoting;
+namespace Keva.Node.Transport;
 
 /// <summary>
 /// Keeps the two connections to another node: one for urgent messages, one for bulk data. If a connection is lost, the actor opens it again

@@ -1,10 +1,11 @@
 using System.Globalization;
 using Akka.Actor;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
-using Keva.Node.Remoting;
 using Keva.Raft;
 
-namespace Keva.Node.Platform.Remoting;
+namespace Keva.Node.Transport;
 
 /// <summary>Keeps a <see cref="PeerActor"/> for each node to which this node connects, and knows which of these nodes answer.</summary>
 internal sealed class PeerActors(

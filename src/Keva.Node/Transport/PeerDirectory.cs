@@ -1,12 +1,12 @@
 using Keva.Node.Base;
-using Keva.Node.Consensus;
-using Keva.Node.Gossip;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Raft;
 using Keva.Raft.Membership;
+using Keva.Serf;
 using GossipStatus = Keva.Serf.MemberStatus;
 
-namespace Keva.Node.Platform.Remoting;
+namespace Keva.Node.Transport;
 
 /// <summary>A node to which this node connects.</summary>
 /// <param name="Name">The node's name.</param>

@@ -1,10 +1,9 @@
 using System.Net;
 using Keva.Node.Base.Network;
-using Keva.Node.Platform.Admission;
-using Keva.Node.Platform.Remoting.Tcp;
-using Keva.Node.Remoting;
+using Keva.Node.Security.Admission;
+using Keva.Node.Transport.Tcp;
 
-namespace Keva.Node.Platform.Remoting;
+namespace Keva.Node.Transport;
 
 /// <summary>The settings of <see cref="RemotePeerNetwork"/>, and its limits for peers that have not sent their handshake yet.</summary>
 /// <param name="Settings">The section <c>transport</c> of the node's settings.</param>

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Keva.Node.Health;
 
-namespace Keva.Node.Remoting;
+namespace Keva.Node.Transport;
 
 /// <summary>Counts the traffic with each peer. Thread-safe.</summary>
 internal sealed class PeerTraffic

@@ -1,4 +1,6 @@
-namespace Keva.Node.Remoting;
+using Keva.Node.Base.Network;
+
+namespace Keva.Node.Transport;
 
 /// <summary>
 /// The first eight bytes that each side sends. Their layout is the same in all versions: <c>KEVA</c>, the lowest and the highest protocol

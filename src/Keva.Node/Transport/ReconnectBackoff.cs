@@ -1,6 +1,4 @@
-using Keva.Node.Remoting;
-
-namespace Keva.Node.Platform.Remoting;
+namespace Keva.Node.Transport;
 
 /// <summary>The pause doubles with each failure. It has a random part, so that nodes do not all connect at the same moment.</summary>
 internal static class ReconnectBackoff

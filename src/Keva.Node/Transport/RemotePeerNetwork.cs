@@ -1,14 +1,14 @@
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
+using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
-using Keva.Node.Platform.Remoting.Associations;
-using Keva.Node.Platform.Remoting.Links;
-using Keva.Node.Platform.Remoting.Tcp;
-using Keva.Node.Remoting;
+using Keva.Node.Transport.Associations;
+using Keva.Node.Transport.Links;
+using Keva.Node.Transport.Tcp;
 using Keva.Raft;
 
-namespace Keva.Node.Platform.Remoting;
+namespace Keva.Node.Transport;
 
 /// <summary>
 /// The network between nodes. Nodes talk through Akka.Remote. This class opens the connections and exchanges handshakes, as

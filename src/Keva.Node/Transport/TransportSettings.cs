@@ -1,6 +1,6 @@
 using Keva.Node.Configuration.Layers;
 
-namespace Keva.Node.Remoting;
+namespace Keva.Node.Transport;
 
 /// <summary><c>transport</c>: the connections between nodes.</summary>
 internal sealed record TransportSettings

@@ -1,3 +1,4 @@
+using Keva.Serf.Queries;
 using Keva.Serf.Wire;
 
 namespace Keva.Serf.Keys;

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.RegularExpressions;
 
-namespace Keva.Serf;
+namespace Keva.Serf.Queries;
 
 /// <summary>
 /// Compiles regular expressions from untrusted sources, such as users and other nodes. They run without backtracking, so a match takes time

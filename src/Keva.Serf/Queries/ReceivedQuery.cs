@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace Keva.Serf;
+namespace Keva.Serf.Queries;
 
 /// <summary>A query that this node has received.</summary>
 /// <param name="From">The name of the node that asks.</param>

@@ -1,3 +1,5 @@
+using Keva.Store.Spaces;
+
 namespace Keva.Store.Backups;
 
 /// <summary>Takes the changes of one Raft group, in the order in which they happen.</summary>

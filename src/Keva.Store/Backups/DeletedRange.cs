@@ -1,4 +1,5 @@
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Store.Backups;
 

@@ -1,3 +1,5 @@
+using Keva.Store.Idempotency;
+
 namespace Keva.Store.Commands;
 
 /// <summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Keva.Store.Idempotency;
 
 namespace Keva.Store.Commands;
 

@@ -4,11 +4,10 @@ using System.Security.Cryptography;
 using System.Text;
 using Keva.Store.Batches;
 using Keva.Store.Commands;
-using Keva.Store.Idempotency;
 using Keva.Store.Layouts;
 using Keva.Store.Snapshots;
 
-namespace Keva.Store;
+namespace Keva.Store.Idempotency;
 
 /// <summary>
 /// The results of transactions with an idempotency key. If a client sends such a transaction again, the store returns the saved result and

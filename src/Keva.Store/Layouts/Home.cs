@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Keva.Store.Spaces;
 
 namespace Keva.Store.Layouts;
 

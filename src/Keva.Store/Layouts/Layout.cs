@@ -1,3 +1,5 @@
+using Keva.Store.Spaces;
+
 namespace Keva.Store.Layouts;
 
 /// <summary>Keys that are on their way to another home. Nobody reads, writes or expires them: they are closed.</summary>

@@ -1,5 +1,6 @@
 using Keva.Store.Rounds;
 using Keva.Store.Snapshots;
+using Keva.Store.Spaces;
 
 namespace Keva.Store.Layouts;
 

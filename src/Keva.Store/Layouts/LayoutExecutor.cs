@@ -1,6 +1,8 @@
 using System.Text;
+using Keva.Store.Idempotency;
 using Keva.Store.Rounds;
 using Keva.Store.Snapshots;
+using Keva.Store.Spaces;
 
 namespace Keva.Store.Layouts;
 

@@ -1,4 +1,5 @@
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 
 namespace Keva.Store.Ranges;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Keva.Store.Commands;
+using Keva.Store.Idempotency;
 
 namespace Keva.Store.Rounds;
 

@@ -1,5 +1,7 @@
 using Keva.Store.Commands;
+using Keva.Store.Idempotency;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Store.Rounds;
 

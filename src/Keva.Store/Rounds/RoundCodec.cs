@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Keva.Store.Commands;
+using Keva.Store.Idempotency;
 using Keva.Store.Layouts;
 
 namespace Keva.Store.Rounds;

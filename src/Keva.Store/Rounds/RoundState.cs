@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
+using Keva.Store.Spaces;
 
 namespace Keva.Store.Rounds;
 

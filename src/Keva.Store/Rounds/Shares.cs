@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Store.Rounds;
 

@@ -1,4 +1,4 @@
-namespace Keva.Store;
+namespace Keva.Store.Spaces;
 
 /// <summary>Any Raft group that has keys: group 0, a space or a part.</summary>
 /// <param name="Record">The group's record in the table of spaces. Group 0 keeps that table, and has none.</param>

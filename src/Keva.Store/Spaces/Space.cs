@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Keva.Store.Layouts;
 
-namespace Keva.Store;
+namespace Keva.Store.Spaces;
 
 /// <summary>
 /// A space is a key prefix that has a Raft group of its own. All keys that begin with the space's prefix are in that group, and not in the

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Keva.Store;
+namespace Keva.Store.Spaces;
 
 /// <summary>
 /// Says that the Raft group of a space does not begin empty, and that its first replica is not complete yet. As long as a space has a

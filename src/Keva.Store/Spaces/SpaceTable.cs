@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
 using Keva.Store.Layouts;
-using Keva.Store.Spaces;
 using Keva.Store.Versions;
 
-namespace Keva.Store;
+namespace Keva.Store.Spaces;
 
 /// <summary>
 /// All spaces and parts of a cluster, in the order of their names. No space contains another one. In the state of a space or a part, the

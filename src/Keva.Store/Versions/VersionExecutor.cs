@@ -1,4 +1,5 @@
 using System.Text;
+using Keva.Store.Spaces;
 
 namespace Keva.Store.Versions;
 

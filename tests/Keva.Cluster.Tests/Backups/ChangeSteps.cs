@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
 
 namespace Keva.Cluster.Tests.Backups;
 

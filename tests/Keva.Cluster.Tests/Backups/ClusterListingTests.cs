@@ -1,5 +1,6 @@
 using Keva.Api;
 using Keva.Cli.Commands.Backups.Fetching;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Backups;
 

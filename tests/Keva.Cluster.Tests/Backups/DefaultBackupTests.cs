@@ -3,6 +3,7 @@ using Keva.Cli.Hosting;
 using Keva.Cluster.Tests.Harness;
 using Keva.Journal.Directories;
 using Keva.Node.Configuration;
+using Keva.Node.Hosting.Settings;
 using Keva.Raft;
 
 namespace Keva.Cluster.Tests.Backups;

@@ -1,4 +1,5 @@
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 using static Keva.Cluster.Tests.Backups.ChangeSteps;
 
 namespace Keva.Cluster.Tests.Backups;

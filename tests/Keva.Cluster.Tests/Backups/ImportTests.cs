@@ -3,6 +3,7 @@ using System.Net;
 using System.Text;
 using System.Text.RegularExpressions;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Backups;
 

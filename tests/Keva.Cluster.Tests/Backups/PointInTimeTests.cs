@@ -1,6 +1,7 @@
 using System.Globalization;
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 using static Keva.Cluster.Tests.Backups.ChangeSteps;
 
 namespace Keva.Cluster.Tests.Backups;

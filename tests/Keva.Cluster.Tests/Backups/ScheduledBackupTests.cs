@@ -1,6 +1,7 @@
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Backups;
 

@@ -1,6 +1,7 @@
 using System.Net;
 using Keva.Cluster.Tests.Etcd;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Backups;
 

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Verification;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Backups;
 

@@ -1,4 +1,5 @@
 using Keva.Benchmarks.Scenarios;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Benchmarks;
 

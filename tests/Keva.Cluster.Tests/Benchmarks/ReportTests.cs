@@ -1,6 +1,7 @@
 using Keva.Benchmarks.Figures;
 using Keva.Benchmarks.Reports;
 using Keva.Benchmarks.Scenarios;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Benchmarks;
 

@@ -3,6 +3,7 @@ using Keva.Benchmarks.Figures;
 using Keva.Benchmarks.Scenarios;
 using Keva.Benchmarks.Servers;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Benchmarks;
 

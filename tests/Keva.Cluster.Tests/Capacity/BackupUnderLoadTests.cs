@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Keva.Cluster.Tests.Harness;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Capacity;
 

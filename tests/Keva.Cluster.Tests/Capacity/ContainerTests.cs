@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Capacity;
 

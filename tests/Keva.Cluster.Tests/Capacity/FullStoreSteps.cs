@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Keva.Cluster.Tests.Harness;
-using Keva.Tests.Node.Platform.Telemetry;
+using Keva.Tests.Node.Telemetry;
 
 namespace Keva.Cluster.Tests.Capacity;
 

@@ -1,5 +1,6 @@
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Repairs;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Capacity;
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Keva.Benchmarks.Hosts;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Clients;
 

@@ -3,6 +3,7 @@ using System.Globalization;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Keva.DistributedLock;
+using Keva.Tests;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Keva.Benchmarks.Hosts;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Clients;
 

@@ -2,6 +2,7 @@ using System.Net;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Clients;
 

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using Keva.Cli;
+using Keva.Cli.Arguments;
 using Keva.Cli.Commands;
 using Keva.Cli.Commands.Shell;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

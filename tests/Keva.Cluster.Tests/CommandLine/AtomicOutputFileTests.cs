@@ -2,6 +2,7 @@ using System.Runtime.Versioning;
 using System.Text;
 using Keva.Cli.Files;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

@@ -1,8 +1,9 @@
 using Keva.Api;
-using Keva.Cli;
 using Keva.Cli.Commands.Cluster;
+using Keva.Cli.Printing;
 using Keva.Client.Operations;
 using Keva.Store.Commands;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

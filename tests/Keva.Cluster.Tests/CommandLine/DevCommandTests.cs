@@ -1,6 +1,7 @@
 using System.Globalization;
 using Keva.Cluster.Tests.Harness;
-using Keva.Tests.Node.Platform.Telemetry;
+using Keva.Tests;
+using Keva.Tests.Node.Telemetry;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

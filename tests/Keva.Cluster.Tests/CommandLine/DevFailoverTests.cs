@@ -1,7 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using Keva.Cli;
+using Keva.Cli.Connection;
 using Keva.Cli.Hosting;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

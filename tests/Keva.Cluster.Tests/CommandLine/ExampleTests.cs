@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Keva.Cli;
+using Keva.Cli.Arguments;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 

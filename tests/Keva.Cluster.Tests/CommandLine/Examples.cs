@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
-using Keva.Cli;
+using Keva.Cli.Arguments;
 using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.CommandLine;

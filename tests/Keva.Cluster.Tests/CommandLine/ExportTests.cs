@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Keva.Cli.Commands.ImportExport;
 using Keva.Client;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

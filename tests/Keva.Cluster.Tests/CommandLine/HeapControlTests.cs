@@ -1,4 +1,5 @@
 using Keva.Cli.Hosting;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

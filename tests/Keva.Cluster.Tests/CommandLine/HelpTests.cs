@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Keva.Cli;
+using Keva.Cli.Arguments;
 using Keva.Cli.Commands;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Keva.Cli.Commands.ImportExport;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

@@ -1,5 +1,6 @@
-using Keva.Cli;
+using Keva.Cli.Arguments;
 using Keva.Cli.Commands;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

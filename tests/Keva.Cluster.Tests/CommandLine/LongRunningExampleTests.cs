@@ -1,4 +1,4 @@
-using Keva.Cli;
+using Keva.Cli.Arguments;
 using Keva.Cli.Commands.Shell;
 using Keva.Cluster.Tests.Harness;
 

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Keva.Cluster.Tests.Backups;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

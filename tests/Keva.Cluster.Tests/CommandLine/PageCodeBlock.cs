@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

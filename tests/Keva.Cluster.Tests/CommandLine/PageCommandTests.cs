@@ -1,6 +1,7 @@
 using Keva.Cli;
 using Keva.Cli.Commands;
 using Keva.Cli.Commands.Shell;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

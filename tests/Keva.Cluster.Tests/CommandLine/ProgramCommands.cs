@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Keva.Cli;
+using Keva.Cli.Arguments;
 using Keva.Cli.Commands;
 using Keva.Cli.Commands.Shell;
 

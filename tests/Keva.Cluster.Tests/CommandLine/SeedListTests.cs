@@ -1,8 +1,10 @@
 using System.Net;
-using Keva.Cli;
 using Keva.Cli.Hosting;
+using Keva.Cli.Printing;
 using Keva.Cluster.Tests.Harness;
 using Keva.Node.Configuration;
+using Keva.Node.Hosting.Settings;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

@@ -1,6 +1,7 @@
 using Keva.Cli.Commands;
 using Keva.Cli.Commands.Shell;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

@@ -1,4 +1,5 @@
 using Keva.Cli.Commands.Shell;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

@@ -3,6 +3,7 @@ using Keva.Api;
 using Keva.Cli;
 using Keva.Cli.Commands;
 using Keva.Cli.Commands.Spreading;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

@@ -1,6 +1,8 @@
 using Keva.Cli;
 using Keva.Cli.Commands;
+using Keva.Cli.Printing;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Keva.Cli;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

@@ -1,4 +1,5 @@
-using Keva.Cli;
+using Keva.Cli.Printing;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

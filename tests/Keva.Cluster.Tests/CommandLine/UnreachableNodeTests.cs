@@ -1,6 +1,5 @@
-using Keva.Cli;
-using Keva.Cli.Commands.Shell;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

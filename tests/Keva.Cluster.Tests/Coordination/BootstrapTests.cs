@@ -10,6 +10,7 @@ using Akka.Management.Dsl;
 using Akka.Remote.Hosting;
 using Ceen.Httpd;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

@@ -4,6 +4,7 @@ using System.Net;
 using Keva.Client;
 using Keva.Cluster.Tests.Application;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Coordination;
 

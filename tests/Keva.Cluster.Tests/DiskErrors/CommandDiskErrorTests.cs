@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Repairs;
+using Keva.Tests;
 using static Keva.Cluster.Tests.DiskErrors.DiskSteps;
 
 namespace Keva.Cluster.Tests.DiskErrors;

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Order;
-using Keva.Tests.Node.Platform.Telemetry;
+using Keva.Tests.Node.Telemetry;
 
 namespace Keva.Cluster.Tests.DiskErrors;
 

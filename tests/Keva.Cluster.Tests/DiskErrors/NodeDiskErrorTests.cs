@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Keva.Cluster.Tests.Backups;
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 using static Keva.Cluster.Tests.DiskErrors.DiskSteps;
 
 namespace Keva.Cluster.Tests.DiskErrors;

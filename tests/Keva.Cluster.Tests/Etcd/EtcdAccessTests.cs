@@ -1,6 +1,7 @@
 using Etcdserverpb;
 using Grpc.Core;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 using static Keva.Cluster.Tests.Etcd.EtcdConnection;
 
 namespace Keva.Cluster.Tests.Etcd;

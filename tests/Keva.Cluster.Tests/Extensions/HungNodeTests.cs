@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Extensions;
 

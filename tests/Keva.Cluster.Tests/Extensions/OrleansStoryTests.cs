@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Extensions;
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using Keva.AspNetCore;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Keva.Cluster.Tests.Application;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.ServiceDiscovery;

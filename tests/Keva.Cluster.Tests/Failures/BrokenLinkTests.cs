@@ -4,6 +4,7 @@ using Keva.Benchmarks.Hosts;
 using Keva.Client;
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Failures;
 

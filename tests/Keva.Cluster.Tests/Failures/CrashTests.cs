@@ -1,5 +1,5 @@
-using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Failures;
 

@@ -1,7 +1,8 @@
 using System.Text.Json;
 using Keva.Api;
-using Keva.Cli;
 using Keva.Cli.Commands.Gossip;
+using Keva.Cli.Printing;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Gossip;
 

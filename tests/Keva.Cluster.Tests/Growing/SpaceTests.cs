@@ -4,6 +4,7 @@ using System.Net;
 using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Harness.History;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Growing;
 

@@ -1,3 +1,5 @@
+using Keva.Tests;
+
 namespace Keva.Cluster.Tests.Harness;
 
 /// <summary>

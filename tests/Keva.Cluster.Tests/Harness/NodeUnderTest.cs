@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Keva.Benchmarks.Hosts;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Harness;
 

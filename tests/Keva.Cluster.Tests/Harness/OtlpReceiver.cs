@@ -2,6 +2,7 @@ using System.Globalization;
 using System.IO.Compression;
 using System.Net;
 using System.Text;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Harness;
 

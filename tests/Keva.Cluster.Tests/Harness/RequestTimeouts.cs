@@ -1,3 +1,5 @@
+using Keva.Tests;
+
 namespace Keva.Cluster.Tests.Harness;
 
 /// <summary>How long the nodes under test work on a request.</summary>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Harness;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 using Xunit.Sdk;
 
 namespace Keva.Cluster.Tests.Monitoring;

@@ -2,7 +2,8 @@ using System.Globalization;
 using System.Text.Json;
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
-using Keva.Tests.Node.Platform.Telemetry;
+using Keva.Tests;
+using Keva.Tests.Node.Telemetry;
 
 namespace Keva.Cluster.Tests.Monitoring;
 

@@ -4,6 +4,7 @@ using System.Net;
 using System.Text;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Harness.Browser;
+using Keva.Tests;
 using Microsoft.Playwright;
 
 namespace Keva.Cluster.Tests.Monitoring;

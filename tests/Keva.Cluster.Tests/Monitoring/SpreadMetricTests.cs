@@ -1,6 +1,6 @@
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
-using Keva.Tests.Node.Platform.Telemetry;
+using Keva.Tests.Node.Telemetry;
 
 namespace Keva.Cluster.Tests.Monitoring;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Operations;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Operations;
 

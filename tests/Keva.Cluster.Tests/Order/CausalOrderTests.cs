@@ -2,7 +2,8 @@ using System.Text;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Repairs;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Order;
 

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
+using Keva.Tests;
 using Microsoft.Extensions.Configuration;
 
 namespace Keva.Cluster.Tests.Order;

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Keva.Cli.Commands.Kubernetes;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Packaging;
 

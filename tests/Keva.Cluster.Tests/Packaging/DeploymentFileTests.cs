@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
+using Keva.Tests;
 using YamlDotNet.RepresentationModel;
 
 namespace Keva.Cluster.Tests.Packaging;

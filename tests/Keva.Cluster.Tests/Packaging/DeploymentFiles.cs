@@ -1,3 +1,4 @@
+using Keva.Tests;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 using YamlDotNet.RepresentationModel;
 
 namespace Keva.Cluster.Tests.Packaging;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Xml.Linq;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Packaging;
 

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Packaging;
 

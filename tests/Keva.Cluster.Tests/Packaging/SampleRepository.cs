@@ -1,4 +1,5 @@
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Packaging;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Packaging;
 

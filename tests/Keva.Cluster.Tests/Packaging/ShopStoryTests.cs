@@ -3,6 +3,7 @@ using System.Globalization;
 using Keva.Client;
 using Keva.Cluster.Tests.Backups;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Packaging;
 

@@ -1,5 +1,6 @@
 using Keva.Cluster.Tests.Harness;
-using Keva.Node.Hosting;
+using Keva.Node.Base;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Packaging;
 

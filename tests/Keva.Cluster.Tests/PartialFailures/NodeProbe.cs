@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Order;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.PartialFailures;
 

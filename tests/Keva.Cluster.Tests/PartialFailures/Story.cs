@@ -5,6 +5,7 @@ using Keva.Benchmarks.Servers;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Order;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.PartialFailures;
 

@@ -1,3 +1,5 @@
+using Keva.Tests;
+
 namespace Keva.Cluster.Tests.Promises;
 
 /// <summary>The table of differences in the README.md of this folder.</summary>

@@ -1,5 +1,4 @@
 using Keva.Cluster.Tests.Harness;
-using Keva.Cluster.Tests.Promises.Fronts;
 using Keva.Cluster.Tests.Repairs;
 
 namespace Keva.Cluster.Tests.Promises;

@@ -5,7 +5,7 @@ using Keva.Cluster.Tests.Etcd;
 using Keva.Cluster.Tests.Harness;
 using Keva.Node.Configuration;
 using Keva.Node.Gateway;
-using Keva.Tests.Node.Platform.Telemetry;
+using Keva.Tests.Node.Telemetry;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

@@ -1,4 +1,3 @@
-using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Promises.Fronts;
 
 namespace Keva.Cluster.Tests.Promises;

@@ -1,5 +1,6 @@
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 using static Keva.Cluster.Tests.Queues.QueueSteps;
 
 namespace Keva.Cluster.Tests.Queues;

@@ -1,6 +1,7 @@
 using Keva.Client;
 using Keva.Cluster.Tests.Application;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Queues;
 

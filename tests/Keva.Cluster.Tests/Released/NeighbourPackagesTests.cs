@@ -2,6 +2,7 @@ using Keva.Benchmarks;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Keva.Store.Commands;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Released;
 

@@ -4,7 +4,7 @@ using Keva.Client;
 using Keva.Cluster.Tests.Backups;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Transactions;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
 
 namespace Keva.Cluster.Tests.Released;
 

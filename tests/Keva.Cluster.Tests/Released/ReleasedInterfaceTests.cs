@@ -1,6 +1,7 @@
 using Keva.Cluster.Tests.Backups;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released.Lists;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Released;
 

@@ -1,4 +1,5 @@
 using Keva.Cluster.Tests.Released.Lists;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Released;
 

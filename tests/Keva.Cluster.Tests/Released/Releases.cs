@@ -1,5 +1,6 @@
 using Keva.Benchmarks;
 using Keva.Cluster.Tests.Released.Lists;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Released;
 

@@ -1,3 +1,5 @@
+using Keva.Tests;
+
 namespace Keva.Cluster.Tests.Released;
 
 /// <summary>What counts as a broken promise.</summary>

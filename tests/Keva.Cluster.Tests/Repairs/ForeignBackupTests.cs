@@ -1,5 +1,5 @@
 using Keva.Cluster.Tests.Harness;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
 
 namespace Keva.Cluster.Tests.Repairs;
 

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using Keva.Benchmarks.Servers;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Repairs;
 

@@ -1,5 +1,5 @@
-using Keva.Cli;
 using Keva.Cli.Commands.Spaces;
+using Keva.Cli.Connection;
 using Keva.Cluster.Tests.CommandLine;
 
 namespace Keva.Cluster.Tests.Repairs;

@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
 
 namespace Keva.Cluster.Tests.Repairs;
 

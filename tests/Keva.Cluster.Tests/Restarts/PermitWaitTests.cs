@@ -1,5 +1,6 @@
 using Keva.Api;
 using Keva.Cli.Commands.Restarts;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Restarts;
 

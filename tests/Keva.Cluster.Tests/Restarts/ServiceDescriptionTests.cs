@@ -1,5 +1,6 @@
-using Keva.Cli;
 using Keva.Cli.Commands.Restarts;
+using Keva.Cli.Printing;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Restarts;
 

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
-using Keva.Cli;
 using Keva.Cli.Commands.Restarts;
+using Keva.Cli.Printing;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Setup;
 

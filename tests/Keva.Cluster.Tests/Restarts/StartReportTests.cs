@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Text;
 using Keva.Cli.Hosting;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Restarts;
 

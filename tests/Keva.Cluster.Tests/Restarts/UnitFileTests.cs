@@ -1,6 +1,7 @@
 using Keva.Cli.Commands.Setup;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Setup;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Restarts;
 

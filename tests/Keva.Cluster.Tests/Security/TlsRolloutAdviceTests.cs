@@ -1,4 +1,5 @@
 using Keva.Cli.Commands.Cluster;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Security;
 

@@ -1,5 +1,6 @@
 using System.Net;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Security;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text;
 using Keva.Cluster.Tests.Harness;
-using Keva.Tests.Node.Platform.Telemetry;
+using Keva.Tests.Node.Telemetry;
 
 namespace Keva.Cluster.Tests.Security;
 

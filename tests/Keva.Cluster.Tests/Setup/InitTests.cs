@@ -1,9 +1,10 @@
 using System.Runtime.Versioning;
-using Keva.Cli;
 using Keva.Cli.Commands.Setup;
+using Keva.Cli.Printing;
 using Keva.Cluster.Tests.DiskErrors;
 using Keva.Cluster.Tests.Harness;
 using Keva.Node.Configuration;
+using Keva.Node.Hosting.Settings;
 
 namespace Keva.Cluster.Tests.Setup;
 

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Keva.Cli.Commands.Setup;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Setup;
 

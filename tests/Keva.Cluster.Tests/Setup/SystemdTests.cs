@@ -3,6 +3,7 @@ using Keva.Cluster.Tests.CommandLine;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
 using Keva.Store.Commands;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Setup;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Keva.Benchmarks.Hosts;
 using Keva.Cluster.Tests.Harness;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Setup;
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using Keva.Cluster.Tests.Harness;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
 
 namespace Keva.Cluster.Tests.Transactions;
 

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Keva.Benchmarks.Servers;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Repairs;
+using Keva.Tests;
 using static Keva.Cluster.Tests.Transactions.TransferStory;
 
 namespace Keva.Cluster.Tests.Transactions;

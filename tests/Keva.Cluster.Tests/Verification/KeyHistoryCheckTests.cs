@@ -1,5 +1,6 @@
 using Keva.Cli.Commands.Verification;
 using Keva.Linearizability;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Verification;
 

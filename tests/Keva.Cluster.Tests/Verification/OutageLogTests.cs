@@ -1,4 +1,5 @@
 using Keva.Cli.Commands.Verification;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Verification;
 

@@ -1,7 +1,8 @@
 using System.Text.Json;
-using Keva.Cli;
 using Keva.Cli.Commands.Verification;
+using Keva.Cli.Printing;
 using Keva.Linearizability;
+using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Verification;
 

@@ -1,5 +1,5 @@
 using Keva.Cli.Commands.Repairs;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
 using Keva.Simulator.Losses;
 using Keva.Simulator.World;
 

@@ -1,9 +1,9 @@
 using System.Text;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Removals;
-using Keva.Node.Service;
-using Keva.Node.Service.Operations;
+using Keva.Node.Membership.Removals;
+using Keva.Node.Services;
+using Keva.Node.Services.Operations;
 using Keva.Simulator.World;
 
 namespace Keva.Simulator.Tests.Scripting;

@@ -1,6 +1,6 @@
 using Keva.Api;
 using Keva.Node.Health;
-using Keva.Store;
+using Keva.Store.Spaces;
 using static Keva.Simulator.Tests.Scripting.ScriptedNode;
 
 namespace Keva.Simulator.Tests.Scripting;

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Keva.Node.Platform.Security;
 using Keva.Node.Recovery.Unattended;
+using Keva.Node.Security;
 using Keva.Simulator.Plans;
 
 namespace Keva.Simulator.Tests.Scripting;

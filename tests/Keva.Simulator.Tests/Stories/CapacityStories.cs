@@ -1,6 +1,6 @@
 using Keva.Node.Contracts;
 using Keva.Node.Group.FailureDetection;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 using Keva.Simulator.Tests.Scripting;
 
 namespace Keva.Simulator.Tests.Stories;

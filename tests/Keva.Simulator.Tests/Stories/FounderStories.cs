@@ -1,6 +1,6 @@
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Membership;
-using Keva.Node.Platform.Bootstrap;
-using Keva.Node.Remoting;
 using Keva.Simulator.Tests.Scripting;
 
 namespace Keva.Simulator.Tests.Stories;

@@ -2,7 +2,6 @@ using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Raft.Messages;
 using Keva.Simulator.Tests.Scripting;
-using Keva.Store;
 using Keva.Store.Commands;
 using static Keva.Simulator.Tests.Scripting.ScriptedNode;
 

@@ -1,5 +1,6 @@
 using Keva.Node.Gateway;
 using Keva.Simulator.Tests.Scripting;
+using Keva.Tests;
 
 namespace Keva.Simulator.Tests.Stories;
 

@@ -1,4 +1,4 @@
-using Keva.Node.Placement.Removals;
+using Keva.Node.Membership.Removals;
 using Keva.Node.Routing;
 using Keva.Raft.Membership;
 using Keva.Simulator.Plans;

@@ -1,6 +1,7 @@
 using Keva.Api;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Removals;
+using Keva.Node.Http.Answers;
+using Keva.Node.Membership.Removals;
 using Keva.Simulator.Tests.Scripting;
 
 namespace Keva.Simulator.Tests.Stories;

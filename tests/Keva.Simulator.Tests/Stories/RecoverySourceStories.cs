@@ -1,9 +1,9 @@
+using Keva.Node.Backups.Schedule;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
-using Keva.Node.Platform.Security;
-using Keva.Node.Recovery.Scheduled;
 using Keva.Node.Recovery.Unattended;
+using Keva.Node.Security;
 using Keva.Raft.Messages;
 using Keva.Simulator.Backups;
 using Keva.Simulator.Tests.Scripting;

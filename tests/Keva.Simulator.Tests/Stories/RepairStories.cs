@@ -1,8 +1,7 @@
+using Keva.Node.Backups.Files;
 using Keva.Node.Contracts;
-using Keva.Node.Copies;
-using Keva.Node.Gateway;
-using Keva.Node.Placement.Removals;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Membership.Removals;
+using Keva.Node.Recovery.Replicas;
 using Keva.Simulator.Losses;
 using Keva.Simulator.Tests.Scripting;
 using Keva.Store.Commands;

@@ -1,5 +1,5 @@
 using Keva.Node.Health;
-using Keva.Node.Placement.Stops;
+using Keva.Node.Membership.Stops;
 using Keva.Simulator.Tests.Scripting;
 
 namespace Keva.Simulator.Tests.Stories;

@@ -1,8 +1,9 @@
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Node.Http.Answers;
 using Keva.Simulator.Tests.Scripting;
-using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 using static Keva.Simulator.Tests.Scripting.ScriptedNode;
 
 namespace Keva.Simulator.Tests.Stories;

@@ -1,5 +1,5 @@
 using Keva.Api;
-using Keva.Node.Placement.Stops;
+using Keva.Node.Membership.Stops;
 using Keva.Raft.Messages;
 using Keva.Simulator.Tests.Scripting;
 

@@ -1,7 +1,7 @@
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Security;
 using Keva.Node.Recovery.Unattended;
+using Keva.Node.Security;
 using Keva.Simulator.Backups;
 using Keva.Simulator.Tests.Scripting;
 using Keva.Store;

@@ -1,11 +1,11 @@
 using System.Text;
 using Keva.Api;
+using Keva.Node.Backups.Files;
 using Keva.Node.Contracts;
-using Keva.Node.Copies;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Security;
-using Keva.Node.Service;
-using Keva.Node.Service.Versions;
+using Keva.Node.Security;
+using Keva.Node.Services;
+using Keva.Node.Services.Versions;
 using Keva.Node.Watching;
 using Keva.Simulator.Tests.Scripting;
 using Keva.Store;

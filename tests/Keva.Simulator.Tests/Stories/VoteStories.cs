@@ -1,6 +1,6 @@
 using Keva.Node.Gateway;
-using Keva.Node.Group.Membership;
 using Keva.Node.Health;
+using Keva.Node.Membership.Votes;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Tests.Scripting;
 

@@ -5,7 +5,7 @@ using Keva.Client;
 using Keva.Coordination;
 using Keva.Discovery;
 using Keva.DistributedLock;
-using Keva.Tests.Node.Service.Access;
+using Keva.Tests.Node.Services.Access;
 
 namespace Keva.Tests.AkkaPlugins;
 

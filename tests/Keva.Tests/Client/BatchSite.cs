@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Keva.Client;
 using Keva.Client.Requests.Writes;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 
 namespace Keva.Tests.Client;
 

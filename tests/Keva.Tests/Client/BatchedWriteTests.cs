@@ -1,6 +1,6 @@
 using System.Net;
 using Keva.Client;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 
 namespace Keva.Tests.Client;
 

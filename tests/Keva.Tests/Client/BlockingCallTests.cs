@@ -4,7 +4,7 @@ using System.Text;
 using Keva.Client;
 using Keva.Client.Requests;
 using Keva.Client.Requests.Blocking;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 
 namespace Keva.Tests.Client;
 

@@ -6,7 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Keva.Client;
 using Keva.Client.Requests;
-using Keva.Tests.Node.Platform.Security;
+using Keva.Tests.Node.Security;
 
 namespace Keva.Tests.Client;
 

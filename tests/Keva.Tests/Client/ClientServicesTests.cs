@@ -1,6 +1,6 @@
 using Keva.Client;
 using Keva.Client.Requests;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Keva.Client;
 using Keva.Tests.AkkaPlugins;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 using Keva.Tests.Queues;
 
 namespace Keva.Tests.Client;

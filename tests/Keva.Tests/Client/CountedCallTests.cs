@@ -1,8 +1,8 @@
 using System.Net;
 using Keva.Node.Contracts;
-using Keva.Node.Service.Usage;
+using Keva.Node.Services.Usage;
 using Keva.Store.Commands;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 
 namespace Keva.Tests.Client;
 

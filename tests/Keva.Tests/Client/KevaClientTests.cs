@@ -2,7 +2,7 @@ using System.Net;
 using Keva.Client;
 using Keva.Client.Requests;
 using Keva.Node.Gateway;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 
 namespace Keva.Tests.Client;
 

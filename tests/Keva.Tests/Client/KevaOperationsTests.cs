@@ -1,7 +1,7 @@
 using Keva.Client;
 using Keva.Client.Operations;
-using Keva.Node.Copies;
-using Keva.Tests.Node.Service.Access;
+using Keva.Node.Backups.Files;
+using Keva.Tests.Node.Services.Access;
 
 namespace Keva.Tests.Client;
 

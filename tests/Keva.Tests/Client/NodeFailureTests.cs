@@ -7,7 +7,7 @@ using System.Text;
 using Keva.Client;
 using Keva.Client.Requests;
 using Keva.Node.Hosting;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 
 namespace Keva.Tests.Client;
 

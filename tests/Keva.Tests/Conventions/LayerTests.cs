@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Tests.Conventions;
 
@@ -58,12 +58,19 @@ public sealed partial class LayerTests
         Assert.DoesNotContain(addressees.Select(file => file.Path), path => LayerOf(FolderOf(path)) < LayerOf("Routing"));
     }
 
-    // Below the fronts, the order of the layers rules out Keva's own HTTP types. That leaves the libraries.
+    // Below Http, the order of the layers rules out Keva's own HTTP types. That leaves the libraries.
     [Fact]
-    public void Only_the_fronts_know_HTTP_or_gRPC() => Assert.Empty(Sources()
-        .Where(file => FolderOf(file.Path) != "Fronts")
+    public void Only_the_folder_Http_knows_HTTP_or_gRPC() => Assert.Empty(Sources()
+        .Where(file => FolderOf(file.Path) != "Http")
         .Where(file => file.Text.Contains("Microsoft.AspNetCore", StringComparison.Ordinal)
             || file.Text.Contains("Grpc.", StringComparison.Ordinal))
+        .Select(file => file.Path));
+
+    // The analyzer that compares namespaces with folders skips the folders named Public.
+    [Fact]
+    public void The_folders_named_Public_have_no_internal_type() => Assert.Empty(Sources()
+        .Where(file => file.Path.Contains("/Public/", StringComparison.Ordinal))
+        .Where(file => file.Text.Contains("\ninternal ", StringComparison.Ordinal))
         .Select(file => file.Path));
 
     [Fact]

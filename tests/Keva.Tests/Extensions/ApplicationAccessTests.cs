@@ -1,7 +1,7 @@
 using System.Text;
 using Keva.Client;
-using Keva.Tests.Node.Fronts.Http;
-using Keva.Tests.Node.Service.Access;
+using Keva.Tests.Node.Http;
+using Keva.Tests.Node.Services.Access;
 using Keva.Tests.Queues;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Configuration;

@@ -3,7 +3,7 @@ using Keva.Client;
 using Keva.Extensions;
 using Keva.Extensions.Caching;
 using Keva.Extensions.DataProtection;
-using Keva.Tests.Node.Service.Access;
+using Keva.Tests.Node.Services.Access;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Configuration;
 

@@ -1,7 +1,7 @@
 using Keva.Client;
 using Keva.Extensions;
 using Keva.Extensions.Caching;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 
 namespace Keva.Tests.Extensions;
 

@@ -4,13 +4,13 @@ using Keva.Client;
 using Keva.Client.Access;
 using Keva.Client.Json;
 using Keva.Extensions;
-using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
+using Keva.Node.Http.Routes.Cluster;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Testing;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Keva.Tests.Extensions;

@@ -8,7 +8,7 @@ using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Testing;
 using Keva.Tests.Client;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Configuration.Memory;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

@@ -3,7 +3,7 @@ using System.Xml.Linq;
 using Keva.Client;
 using Keva.Extensions.DataProtection;
 using Keva.Node.Gateway;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 
 namespace Keva.Tests.Extensions;
 

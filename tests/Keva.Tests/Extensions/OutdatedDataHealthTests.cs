@@ -1,6 +1,5 @@
 using Keva.Client;
 using Keva.Extensions.Configuration;
-using Keva.Testing;
 using Keva.Tests.Queues;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;

@@ -2,7 +2,7 @@ using System.Net;
 using Keva.AspNetCore;
 using Keva.Client;
 using Keva.Testing;
-using Keva.Tests.Node.Service.Access;
+using Keva.Tests.Node.Services.Access;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,7 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Keva.Journal.Rows;
-using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Transport.Codec;
 using Keva.Raft.Log;
 using Keva.Store.Commands;
 using Microsoft.Extensions.Primitives;
@@ -59,7 +59,7 @@ public sealed class FuzzTargetsTests
     private static IEnumerable<Type> Types() =>
         new[] { typeof(PeerMessageCodec), typeof(JournalRow), typeof(EntryBatchCodec), typeof(CommandCodec), typeof(Keva.Serf.SerfNode) }
             .SelectMany(type => type.Assembly.GetTypes())
-            .Where(type => type.Namespace != "Keva.Node.Platform.Remoting.Wire"
+            .Where(type => type.Namespace != "Keva.Node.Transport.Wire"
                 && type.GetCustomAttribute<CompilerGeneratedAttribute>() is null
 
                 // Streams pass bytes on without parsing them.

@@ -1,10 +1,10 @@
 using System.Diagnostics.Metrics;
 using Keva.Api;
 using Keva.Client;
-using Keva.Node.Platform.Telemetry.Instruments;
-using Keva.Node.Platform.Telemetry.Prometheus;
-using Keva.Node.Service.Queues;
-using Keva.Tests.Node.Fronts.Http.OpenApi;
+using Keva.Node.Services.Queues;
+using Keva.Node.Telemetry.Instruments;
+using Keva.Node.Telemetry.Prometheus;
+using Keva.Tests.Node.Http.OpenApi;
 
 namespace Keva.Tests.Queues;
 

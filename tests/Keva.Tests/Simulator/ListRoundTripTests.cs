@@ -2,7 +2,7 @@ using System.Text;
 using Keva.Api;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Service;
+using Keva.Node.Services;
 using Keva.Simulator.Faults;
 using Keva.Simulator.Losses;
 using Keva.Simulator.Plans;

@@ -3,6 +3,7 @@ using System.Text;
 using Keva.Store;
 using Keva.Store.Checkpoints;
 using Keva.Store.Commands;
+using Keva.Store.Idempotency;
 
 namespace Keva.Tests.Store;
 

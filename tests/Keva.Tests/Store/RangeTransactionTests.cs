@@ -1,5 +1,5 @@
 using System.Text;
-using Keva.Node.Service.Sessions;
+using Keva.Node.Services.Sessions;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Ranges;

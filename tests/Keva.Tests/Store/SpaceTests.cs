@@ -1,6 +1,7 @@
 using System.Text;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 
 namespace Keva.Tests.Store;
 

@@ -2,6 +2,7 @@ using System.Text;
 using Keva.Simulator.World;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Idempotency;
 
 namespace Keva.Simulator.Applications.Overloads;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Keva.Cli.Files;
+using Keva.Cli.Printing;
 
 namespace Keva.Cli.Commands.Backups;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
-using Keva.Node.Copies;
+using Keva.Cli.Printing;
+using Keva.Node.Backups.Files;
 
 namespace Keva.Cli.Commands.Backups;
 

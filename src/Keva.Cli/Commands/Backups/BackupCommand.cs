@@ -2,12 +2,14 @@ using System.CommandLine;
 using System.Globalization;
 using System.Net.Sockets;
 using Keva.Cli.Commands.Following;
+using Keva.Cli.Connection;
 using Keva.Cli.Files;
+using Keva.Cli.Printing;
 using Keva.Client.Operations;
 using Keva.Client.Requests;
+using Keva.Node.Backups.Files;
 using Keva.Node.Base.Text;
-using Keva.Node.Copies;
-using Keva.Node.Offline;
+using Keva.Node.Recovery.Offline;
 
 namespace Keva.Cli.Commands.Backups;
 

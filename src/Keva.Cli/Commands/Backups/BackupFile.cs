@@ -1,4 +1,5 @@
-using Keva.Node.Copies;
+using Keva.Cli.Printing;
+using Keva.Node.Backups.Files;
 
 namespace Keva.Cli.Commands.Backups;
 

@@ -1,3 +1,5 @@
+using Keva.Cli.Printing;
+
 namespace Keva.Cli.Commands.Backups;
 
 internal enum RestoreForm

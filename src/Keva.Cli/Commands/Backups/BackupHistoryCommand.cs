@@ -2,9 +2,12 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
+using Keva.Cli.Arguments;
 using Keva.Cli.Commands.Backups.Fetching;
+using Keva.Cli.Connection;
 using Keva.Cli.Outputs;
-using Keva.Node.Recovery.Moments;
+using Keva.Cli.Printing;
+using Keva.Node.Backups.Moments;
 
 namespace Keva.Cli.Commands.Backups;
 

@@ -1,7 +1,9 @@
 using Keva.Cli.Commands.Backups.Fetching;
 using Keva.Cli.Commands.Shell;
-using Keva.Node.Copies;
-using Keva.Node.Recovery.Moments;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Moments;
 
 namespace Keva.Cli.Commands.Backups;
 

@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
 using Keva.Cli.Outputs;
+using Keva.Cli.Printing;
+using Keva.Node.Backups.Moments;
 using Keva.Node.Base.Text;
-using Keva.Node.Recovery.Moments;
 
 namespace Keva.Cli.Commands.Backups;
 

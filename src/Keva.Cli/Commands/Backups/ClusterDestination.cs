@@ -1,5 +1,7 @@
 using System.Globalization;
 using Keva.Cli.Commands.ImportExport;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Client.Requests;
 
 namespace Keva.Cli.Commands.Backups;

@@ -1,5 +1,5 @@
 using System.IO.Pipelines;
-using Keva.Node.Offline;
+using Keva.Node.Recovery.Offline;
 
 namespace Keva.Cli.Commands.Backups;
 

@@ -1,5 +1,6 @@
 using System.Text;
-using Keva.Node.Placement.Backups;
+using Keva.Cli.Printing;
+using Keva.Node.Backups.Files;
 
 namespace Keva.Cli.Commands.Backups;
 

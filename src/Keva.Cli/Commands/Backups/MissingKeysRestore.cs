@@ -1,4 +1,5 @@
 using Keva.Api;
+using Keva.Cli.Connection;
 using Keva.Client;
 using Keva.Client.Json;
 using Keva.Node.Base.Text;

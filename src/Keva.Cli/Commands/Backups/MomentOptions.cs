@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Keva.Cli.Commands.Shell;
-using Keva.Node.Recovery.Moments;
+using Keva.Cli.Printing;
+using Keva.Node.Backups.Moments;
 
 namespace Keva.Cli.Commands.Backups;
 

@@ -1,9 +1,10 @@
 using System.Globalization;
 using Keva.Cli.Commands.Shell;
+using Keva.Cli.Printing;
 using Keva.Node.Base.Text;
+using Keva.Node.Contracts;
 using Keva.Node.Hosting;
-using Keva.Node.Offline;
-using Keva.Node.Remoting;
+using Keva.Node.Recovery.Offline;
 using Keva.Raft;
 
 namespace Keva.Cli.Commands.Backups;

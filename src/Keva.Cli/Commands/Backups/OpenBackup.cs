@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Keva.Cli.Commands.ImportExport;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
 using Keva.Node.Recovery.Restores;
 
 namespace Keva.Cli.Commands.Backups;

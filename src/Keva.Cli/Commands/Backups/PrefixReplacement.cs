@@ -1,5 +1,7 @@
 using Keva.Api;
 using Keva.Cli.Commands.ImportExport;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Client;
 using Keva.Client.Json;
 using Keva.Client.Requests;

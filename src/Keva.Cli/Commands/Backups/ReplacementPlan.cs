@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Keva.Cli.Commands.ImportExport;
 using Keva.Client;
-using Keva.Node.Recovery.Changes;
+using Keva.Node.Backups.Changes;
 
 namespace Keva.Cli.Commands.Backups;
 

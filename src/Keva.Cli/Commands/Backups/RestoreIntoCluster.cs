@@ -1,4 +1,5 @@
 using Keva.Cli.Commands.Spaces;
+using Keva.Cli.Connection;
 using Keva.Node.Base.Text;
 
 namespace Keva.Cli.Commands.Backups;

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using Keva.Cli.Arguments;
+using Keva.Cli.Printing;
 using Keva.Node.Base;
 
 namespace Keva.Cli.Commands.Backups;

@@ -1,5 +1,7 @@
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Client;
-using Keva.Node.Recovery.Moments;
+using Keva.Node.Backups.Moments;
 
 namespace Keva.Cli.Commands.Backups;
 

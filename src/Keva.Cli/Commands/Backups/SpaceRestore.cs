@@ -1,7 +1,9 @@
 using Keva.Cli.Commands.Spaces;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Client;
+using Keva.Node.Backups.Files;
 using Keva.Node.Base.Text;
-using Keva.Node.Placement.Backups;
 
 namespace Keva.Cli.Commands.Backups;
 

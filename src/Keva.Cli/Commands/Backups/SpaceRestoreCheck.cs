@@ -1,5 +1,6 @@
 using System.Text;
 using Keva.Cli.Commands.ImportExport;
+using Keva.Cli.Printing;
 using Keva.Client;
 
 namespace Keva.Cli.Commands.Backups;

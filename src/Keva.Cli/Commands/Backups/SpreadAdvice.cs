@@ -1,6 +1,6 @@
 using Keva.Cli.Commands.Shell;
-using Keva.Node.Copies;
-using Keva.Node.Placement.Backups;
+using Keva.Cli.Printing;
+using Keva.Node.Backups.Files;
 
 namespace Keva.Cli.Commands.Backups;
 

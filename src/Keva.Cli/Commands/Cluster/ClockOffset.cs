@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Keva.Cli.Connection;
 
 namespace Keva.Cli.Commands.Cluster;
 

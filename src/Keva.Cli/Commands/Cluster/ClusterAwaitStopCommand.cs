@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Keva.Api;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Client;
 using Keva.Node.Configuration.Hocon;
-using Keva.Node.Fronts.Http.Routes.Cluster;
+using Keva.Node.Http.Routes.Cluster;
 
 namespace Keva.Cli.Commands.Cluster;
 

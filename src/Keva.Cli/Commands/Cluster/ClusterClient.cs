@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Keva.Api;
 using Keva.Cli.Commands.Backups;
+using Keva.Cli.Connection;
 using Keva.Client;
 using Keva.Client.Json;
 

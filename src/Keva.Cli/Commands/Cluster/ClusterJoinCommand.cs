@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
 using Keva.Api;
+using Keva.Cli.Connection;
 using Keva.Cli.Outputs;
+using Keva.Cli.Printing;
 using Keva.Client.Json;
 
 namespace Keva.Cli.Commands.Cluster;

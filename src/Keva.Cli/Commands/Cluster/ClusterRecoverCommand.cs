@@ -2,8 +2,9 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 using Keva.Cli.Outputs;
-using Keva.Node.Recovery.Repairs.Offline;
-using Keva.Node.Remoting;
+using Keva.Cli.Printing;
+using Keva.Node.Contracts;
+using Keva.Node.Recovery.Offline;
 
 namespace Keva.Cli.Commands.Cluster;
 

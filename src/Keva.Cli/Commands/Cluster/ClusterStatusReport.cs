@@ -1,11 +1,12 @@
 using System.Globalization;
 using Keva.Api;
 using Keva.Cli.Commands.Spreading;
+using Keva.Cli.Connection;
 using Keva.Cli.Outputs;
 using Keva.Node.Base.Text;
-using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Health;
-using Keva.Node.Platform.Telemetry.Warnings;
+using Keva.Node.Http.Routes.Cluster;
+using Keva.Node.Telemetry.Warnings;
 using Keva.Raft.Messages;
 using Keva.Store.Commands;
 

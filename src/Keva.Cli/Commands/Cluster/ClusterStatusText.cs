@@ -1,6 +1,8 @@
 using System.Globalization;
 using Keva.Api;
+using Keva.Cli.Commands.Gossip;
 using Keva.Cli.Commands.Spreading;
+using Keva.Cli.Printing;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 using Columns = Keva.Cli.Commands.Gossip.Columns;

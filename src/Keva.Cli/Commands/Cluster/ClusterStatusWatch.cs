@@ -1,4 +1,6 @@
 using Keva.Api;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Client;
 using Spectre.Console;
 

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Keva.Api;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 
 namespace Keva.Cli.Commands.Cluster;
 

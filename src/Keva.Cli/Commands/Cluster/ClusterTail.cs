@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using Keva.Api;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Client;
 using Keva.Client.Requests;
 using Keva.Client.Watching;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Keva.Cli.Commands.Gossip;
+using Keva.Cli.Connection;
 using Keva.Node.Configuration.Hocon;
 
 namespace Keva.Cli.Commands.Cluster;

@@ -1,4 +1,5 @@
 using Keva.Api;
+using Keva.Cli.Connection;
 using Keva.Client;
 
 namespace Keva.Cli.Commands.Cluster;

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text;
 using Keva.Cli.Outputs;
+using Keva.Node.Backups.Files;
 using Keva.Node.Base.Text;
-using Keva.Node.Offline;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Recovery.Offline;
 using Keva.Raft;
 
 namespace Keva.Cli.Commands.Cluster;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Keva.Cli.Connection;
 using Keva.Client.Operations;
 
 namespace Keva.Cli.Commands.Cluster;

@@ -1,7 +1,9 @@
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Client;
 using Keva.Journal.Directories;
 using Keva.Node.Base.Text;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Answers;
 
 namespace Keva.Cli.Commands.Cluster;
 

@@ -1,6 +1,6 @@
 using Keva.Api;
-using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Health;
+using Keva.Node.Http.Routes.Cluster;
 using Keva.Raft;
 using Keva.Raft.Messages;
 

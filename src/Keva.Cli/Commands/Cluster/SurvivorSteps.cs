@@ -1,10 +1,10 @@
 using Keva.Cli.Commands.Backups;
 using Keva.Cli.Files;
-using Keva.Node.Copies;
+using Keva.Cli.Printing;
+using Keva.Node.Backups.Files;
+using Keva.Node.Contracts;
 using Keva.Node.Hosting;
-using Keva.Node.Offline;
-using Keva.Node.Recovery.Repairs.Offline;
-using Keva.Node.Remoting;
+using Keva.Node.Recovery.Offline;
 
 namespace Keva.Cli.Commands.Cluster;
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Cli.Printing;
 
 namespace Keva.Cli.Commands.Completion;
 

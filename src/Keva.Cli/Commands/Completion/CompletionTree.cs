@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
 using System.CommandLine.Help;
+using Keva.Cli.Arguments;
 
 namespace Keva.Cli.Commands.Completion;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using Keva.Journal.Storage;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Schedule;
 using Keva.Node.Base;
-using Keva.Node.Recovery.Changes;
-using Keva.Node.Recovery.Scheduled;
 
 namespace Keva.Cli.Commands.Following;
 

@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using Keva.Cli.Connection;
 using Keva.Cli.Hosting;
+using Keva.Cli.Printing;
+using Keva.Node.Backups.Copies;
 using Keva.Node.Base;
 using Keva.Node.Configuration.Hocon;
-using Keva.Node.Recovery.Following;
 
 namespace Keva.Cli.Commands.Following;
 

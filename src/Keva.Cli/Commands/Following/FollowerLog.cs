@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Keva.Cli.Commands.Backups;
 using Keva.Cli.Hosting;
+using Keva.Cli.Printing;
 
 namespace Keva.Cli.Commands.Following;
 

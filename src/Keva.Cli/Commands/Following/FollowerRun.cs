@@ -1,10 +1,11 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Keva.Api;
+using Keva.Cli.Connection;
 using Keva.Client;
+using Keva.Node.Backups.Copies;
+using Keva.Node.Backups.Transfer;
 using Keva.Node.Base.Text;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Following;
 
 namespace Keva.Cli.Commands.Following;
 

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Node.Base;
 
 namespace Keva.Cli.Commands.Following;

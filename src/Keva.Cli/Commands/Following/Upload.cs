@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using Keva.Cli.Commands.UserCommands;
-using Keva.Node.Recovery.Following;
+using Keva.Node.Backups.Copies;
 
 namespace Keva.Cli.Commands.Following;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Keva.Api;
+using Keva.Cli.Connection;
 using Keva.Client.Json;
 
 namespace Keva.Cli.Commands.Gossip;

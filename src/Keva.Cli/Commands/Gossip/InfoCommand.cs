@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 
 namespace Keva.Cli.Commands.Gossip;
 

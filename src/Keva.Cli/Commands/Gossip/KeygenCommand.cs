@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using Keva.Cli.Outputs;
+using Keva.Cli.Printing;
 
 namespace Keva.Cli.Commands.Gossip;
 

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 
 namespace Keva.Cli.Commands.Gossip;
 

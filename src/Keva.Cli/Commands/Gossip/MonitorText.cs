@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Keva.Cli.Printing;
 
 namespace Keva.Cli.Commands.Gossip;
 

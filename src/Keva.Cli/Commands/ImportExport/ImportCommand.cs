@@ -2,6 +2,8 @@ using System.CommandLine;
 using System.Globalization;
 using Keva.Cli.Commands.Backups;
 using Keva.Cli.Commands.Shell;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Client;
 using Keva.Node.Base.Text;
 

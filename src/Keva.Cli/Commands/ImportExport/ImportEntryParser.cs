@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Keva.Cli.Printing;
 using Keva.Node.Base.Text;
-using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Http.Requests;
 
 namespace Keva.Cli.Commands.ImportExport;
 

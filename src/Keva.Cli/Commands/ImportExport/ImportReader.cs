@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Keva.Cli.Printing;
 
 namespace Keva.Cli.Commands.ImportExport;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Keva.Cli.Outputs;
+using Keva.Cli.Printing;
 using Keva.Node.Base.Text;
 
 namespace Keva.Cli.Commands.ImportExport;

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Unicode;
+using Keva.Cli.Printing;
 using Keva.Store;
 
 namespace Keva.Cli.Commands.ImportExport;

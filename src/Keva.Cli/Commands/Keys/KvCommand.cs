@@ -4,7 +4,9 @@ using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
 using Keva.Cli.Commands.Spreading;
+using Keva.Cli.Connection;
 using Keva.Cli.Outputs;
+using Keva.Cli.Printing;
 using Keva.Client.Json;
 using Keva.Client.Requests;
 

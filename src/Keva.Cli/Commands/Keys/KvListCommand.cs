@@ -4,7 +4,9 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Unicode;
+using Keva.Cli.Connection;
 using Keva.Cli.Outputs;
+using Keva.Cli.Printing;
 using Keva.Client;
 using Keva.Node.Base.Text;
 

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
+using Keva.Cli.Connection;
 using Keva.Cli.Outputs;
+using Keva.Cli.Printing;
 using Keva.Client.Requests;
 
 namespace Keva.Cli.Commands.Keys;

@@ -1,3 +1,4 @@
+using Keva.Cli.Printing;
 using Keva.Client;
 
 namespace Keva.Cli.Commands.Keys;

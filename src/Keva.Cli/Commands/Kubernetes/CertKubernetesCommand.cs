@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Security.Cryptography;
+using Keva.Cli.Printing;
 
 namespace Keva.Cli.Commands.Kubernetes;
 

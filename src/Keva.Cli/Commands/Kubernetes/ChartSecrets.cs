@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
-using Keva.Node.Platform.Security;
+using Keva.Cli.Security;
+using Keva.Node.Security;
 
 namespace Keva.Cli.Commands.Kubernetes;
 

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Client;
 using Keva.Node.Configuration.Hocon;
 

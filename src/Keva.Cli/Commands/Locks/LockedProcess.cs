@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using Keva.Cli.Commands.UserCommands;
+using Keva.Cli.Printing;
 using Keva.Client;
 
 namespace Keva.Cli.Commands.Locks;

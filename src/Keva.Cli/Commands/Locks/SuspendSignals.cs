@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Keva.Cli.Printing;
 
 namespace Keva.Cli.Commands.Locks;
 

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Text;
 using Keva.Cli.Commands.Backups;
+using Keva.Cli.Connection;
 using Keva.Cli.Outputs;
+using Keva.Cli.Printing;
 using Keva.Client;
 using Keva.Client.Queues;
 using Keva.Client.Requests;

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.ComponentModel;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Client;
 using Keva.Client.Queues;
 using Microsoft.Extensions.Logging;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Cli.Connection;
 
 namespace Keva.Cli.Commands.Repairs;
 

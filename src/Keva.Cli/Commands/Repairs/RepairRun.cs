@@ -3,10 +3,12 @@ using System.Globalization;
 using Keva.Cli.Commands.Backups;
 using Keva.Cli.Commands.Cluster;
 using Keva.Cli.Commands.Spaces;
-using Keva.Node.Copies;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
+using Keva.Node.Backups.Files;
+using Keva.Node.Contracts;
+using Keva.Node.Recovery.Offline;
 using Keva.Node.Recovery.Repairs;
-using Keva.Node.Recovery.Repairs.Offline;
-using Keva.Node.Remoting;
 
 namespace Keva.Cli.Commands.Repairs;
 

@@ -3,6 +3,7 @@ using Keva.Cli.Commands.Backups;
 using Keva.Cli.Commands.Gossip;
 using Keva.Cli.Commands.Shell;
 using Keva.Cli.Commands.Spaces;
+using Keva.Cli.Printing;
 using Keva.Node.Base.Text;
 using Keva.Node.Recovery.Repairs;
 

@@ -1,9 +1,12 @@
 using System.Diagnostics;
 using Keva.Api;
 using Keva.Cli.Commands.Cluster;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
+using Keva.Cli.Security;
 using Keva.Client;
-using Keva.Node.Configuration;
-using Keva.Node.Fronts.Http.Routes.Cluster;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Http.Routes.Cluster;
 using Keva.Node.Security.Tls;
 
 namespace Keva.Cli.Commands.Restarts;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Cli.Printing;
 using Keva.Node.Configuration.Hocon;
 
 namespace Keva.Cli.Commands.Restarts;

@@ -1,5 +1,5 @@
 using Keva.Cli.Commands.Cluster;
-using Keva.Node.Fronts.Http.Routes.Cluster;
+using Keva.Node.Http.Routes.Cluster;
 using Keva.Raft.Messages;
 using Keva.Store.Commands;
 

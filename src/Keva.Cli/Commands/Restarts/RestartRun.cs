@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Keva.Cli.Commands.Cluster;
-using Keva.Node.Configuration;
+using Keva.Cli.Printing;
 using Keva.Node.Configuration.Hocon;
 using Keva.Node.Hosting.Settings;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Keva.Cli.Commands.Shell;
+using Keva.Cli.Printing;
 
 namespace Keva.Cli.Commands.Restarts;
 

@@ -1,3 +1,5 @@
+using Keva.Cli.Printing;
+
 namespace Keva.Cli.Commands.Restarts;
 
 /// <summary>Runs programs with the user and the groups that systemd gives the node.</summary>

@@ -1,6 +1,7 @@
 using System.Text;
 using Keva.Cli.Commands.Setup;
 using Keva.Cli.Files;
+using Keva.Cli.Printing;
 using Keva.Journal.Storage;
 
 namespace Keva.Cli.Commands.Restarts;

@@ -1,5 +1,6 @@
-using Keva.Node.Configuration;
-using Keva.Node.Platform.Security;
+using Keva.Cli.Printing;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Security;
 using Keva.Node.Security.Tls;
 
 namespace Keva.Cli.Commands.Restarts;

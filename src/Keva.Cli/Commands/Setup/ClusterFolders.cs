@@ -1,6 +1,9 @@
+using Keva.Cli.Printing;
+using Keva.Node.Base.Network;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.KevaToml;
-using Keva.Node.Platform.Security;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Security;
 
 namespace Keva.Cli.Commands.Setup;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using Keva.Cli.Commands.Shell;
+using Keva.Cli.Printing;
 using Keva.Node.Base;
 
 namespace Keva.Cli.Commands.Setup;

@@ -3,10 +3,13 @@ using System.Diagnostics;
 using System.Text;
 using Keva.Api;
 using Keva.Cli.Commands.Shell;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
+using Keva.Cli.Security;
 using Keva.Client;
 using Keva.Client.Json;
 using Keva.Journal.Storage;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 
 namespace Keva.Cli.Commands.Setup;
 

@@ -1,3 +1,5 @@
+using Keva.Cli.Printing;
+using Keva.Cli.Security;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.KevaToml;
 

@@ -1,6 +1,8 @@
 using System.Net;
 using Keva.Cli.Hosting;
-using Keva.Node.Configuration;
+using Keva.Cli.Printing;
+using Keva.Cli.Security;
+using Keva.Node.Base.Network;
 
 namespace Keva.Cli.Commands.Setup;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Keva.Node.Configuration;
+using Keva.Node.Base.Network;
 
 namespace Keva.Cli.Commands.Setup;
 

@@ -1,4 +1,7 @@
 using System.CommandLine;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
+using Keva.Cli.Security;
 
 namespace Keva.Cli.Commands.Shell;
 

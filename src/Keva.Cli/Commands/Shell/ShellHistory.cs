@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Cli.Arguments;
 using Keva.Journal.Storage;
 
 namespace Keva.Cli.Commands.Shell;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Keva.Cli.Printing;
 using Keva.Node.Base.Text;
 
 namespace Keva.Cli.Commands.Spaces;

@@ -2,6 +2,8 @@ using System.Diagnostics;
 using System.Globalization;
 using Keva.Api;
 using Keva.Cli.Commands.Backups;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Client;
 using Keva.Client.Json;
 using Keva.Client.Operations;

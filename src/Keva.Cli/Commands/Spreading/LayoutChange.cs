@@ -1,5 +1,7 @@
 using Keva.Api;
 using Keva.Cli.Commands.Spaces;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 
 namespace Keva.Cli.Commands.Spreading;
 

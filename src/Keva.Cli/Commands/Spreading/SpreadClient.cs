@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using Keva.Api;
 using Keva.Cli.Commands.Backups;
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Client;
 using Keva.Client.Json;
 using Keva.Client.Requests;

@@ -1,5 +1,6 @@
 using Keva.Api;
 using Keva.Cli.Commands.Gossip;
+using Keva.Cli.Printing;
 using Keva.Node.Base.Text;
 using static Keva.Cli.Commands.Spreading.SpreadText;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Keva.Api;
 using Keva.Cli.Commands.Gossip;
+using Keva.Cli.Printing;
 using Keva.Node.Base.Text;
 
 namespace Keva.Cli.Commands.Spreading;

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Keva.Api;
+using Keva.Cli.Connection;
 using Keva.Cli.Outputs;
+using Keva.Cli.Printing;
 using Keva.Client;
 using Spectre.Console;
 

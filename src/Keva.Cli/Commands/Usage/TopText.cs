@@ -1,6 +1,7 @@
 using System.Globalization;
 using Keva.Api;
 using Keva.Cli.Outputs;
+using Keva.Cli.Printing;
 using Keva.Node.Base.Text;
 using Spectre.Console;
 using Spectre.Console.Rendering;

@@ -1,4 +1,6 @@
+using Keva.Cli.Connection;
 using Keva.Cli.Hosting;
+using Keva.Cli.Printing;
 using Keva.Client;
 
 namespace Keva.Cli.Commands.Verification;

@@ -1,5 +1,6 @@
 using Keva.Api;
 using Keva.Cli.Commands.Spreading;
+using Keva.Cli.Connection;
 using Keva.Client;
 using Keva.Client.Requests;
 

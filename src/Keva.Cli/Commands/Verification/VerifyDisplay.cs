@@ -1,4 +1,5 @@
 using Keva.Cli.Commands.Backups;
+using Keva.Cli.Printing;
 using Keva.Node.Base.Text;
 using Spectre.Console;
 

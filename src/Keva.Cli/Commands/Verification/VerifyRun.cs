@@ -1,3 +1,4 @@
+using Keva.Cli.Connection;
 using Keva.Client;
 using Keva.Client.Requests;
 using Keva.Linearizability;

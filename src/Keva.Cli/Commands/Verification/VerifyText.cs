@@ -1,4 +1,6 @@
 using System.Globalization;
+using Keva.Cli.Commands.Gossip;
+using Keva.Cli.Printing;
 using Keva.Node.Base.Text;
 using Spectre.Console;
 using Spectre.Console.Rendering;

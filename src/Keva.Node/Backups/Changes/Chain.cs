@@ -1,7 +1,7 @@
 using Keva.Node.Base;
 using Keva.Node.Routing;
 
-namespace Keva.Node.Recovery.Changes;
+namespace Keva.Node.Backups.Changes;
 
 /// <summary>
 /// An unbroken sequence of changes. Twice a second, the chain brings all groups to one revision, collects their changes up to it, and

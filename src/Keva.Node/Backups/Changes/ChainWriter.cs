@@ -1,9 +1,9 @@
 using System.Buffers;
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Backups.Schedule;
 using Keva.Store;
 using Keva.Store.Backups;
 
-namespace Keva.Node.Recovery.Changes;
+namespace Keva.Node.Backups.Changes;
 
 /// <summary>Writes the files of one chain. After an exception, only <see cref="Abandon"/> may follow.</summary>
 /// <param name="first">The name of the first file.</param>

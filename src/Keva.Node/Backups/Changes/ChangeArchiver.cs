@@ -1,13 +1,13 @@
 using System.Collections.Concurrent;
 using Keva.Api;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Schedule;
 using Keva.Node.Base;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Feeds;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Recovery.Scheduled;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Recovery.Changes;
+namespace Keva.Node.Backups.Changes;
 
 /// <summary>
 /// Writes every change of the cluster into the backup directory, beside the <see cref="BackupScheduler"/>'s backups. Any failure ends the

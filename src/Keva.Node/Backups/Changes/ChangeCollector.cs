@@ -1,8 +1,8 @@
 using Keva.Node.Group.Feeds;
-using Keva.Store;
 using Keva.Store.Backups;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Recovery.Changes;
+namespace Keva.Node.Backups.Changes;
 
 /// <summary>
 /// Copies the changes of all Raft groups into a chain's files. It merges nothing: each page goes to disk as it comes, and a restore sorts

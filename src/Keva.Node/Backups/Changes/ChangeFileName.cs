@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Keva.Node.Recovery.Changes;
+namespace Keva.Node.Backups.Changes;
 
 /// <summary>The name of a change file, such as <c>host1-3f9c0a1b2c3d4e5f-000017-9a1b2c3d4e5f6071-000003.changes</c>.</summary>
 /// <param name="Owner">The node's name and the cluster's id.</param>

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
 using Keva.Store.Backups;
 
-namespace Keva.Node.Recovery.Changes;
+namespace Keva.Node.Backups.Changes;
 
 /// <summary>Reads a change file, and returns only frames that it has verified. A torn last frame ends the file without an error.</summary>
 /// <param name="stream">Must be seekable, and stays open. What a node adds later is not read.</param>

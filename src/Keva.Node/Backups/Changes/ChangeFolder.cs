@@ -1,8 +1,8 @@
+using Keva.Node.Backups.Schedule;
+using Keva.Node.Backups.Transfer;
 using Keva.Node.Base.Text;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Scheduled;
 
-namespace Keva.Node.Recovery.Changes;
+namespace Keva.Node.Backups.Changes;
 
 /// <summary>Keeps a node's change files within their bounds, and knows how far back they reach.</summary>
 /// <param name="findFreeBytes">Returns what the disk may still take; null if that is unknown. Runs on the directory's thread.</param>

@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
 using Keva.Journal.Storage;
-using Keva.Node.Placement.Backups;
+using Keva.Node.Backups.Files;
 
-namespace Keva.Node.Recovery.Changes;
+namespace Keva.Node.Backups.Changes;
 
 /// <summary>The content of a change file's first frame.</summary>
 /// <param name="Revision">The last moment that the chain had reached before this file.</param>

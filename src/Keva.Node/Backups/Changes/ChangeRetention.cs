@@ -1,6 +1,6 @@
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Backups.Schedule;
 
-namespace Keva.Node.Recovery.Changes;
+namespace Keva.Node.Backups.Changes;
 
 /// <param name="Expired">The files to delete first.</param>
 /// <param name="Bytes">How much new files may take afterwards.</param>

@@ -1,13 +1,14 @@
 using Akka.Hosting;
+using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Feeds;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
-using Keva.Store;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Recovery.Changes;
+namespace Keva.Node.Backups.Changes;
 
 /// <summary>Reads the changes of any Raft group, from this node's replica or from another node's.</summary>
 internal sealed class ChangeSource(

@@ -1,9 +1,9 @@
 using Keva.Node.Base.Text;
 using Keva.Node.Group.Feeds;
 using Keva.Raft;
-using Keva.Store;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Recovery.Changes;
+namespace Keva.Node.Backups.Changes;
 
 /// <summary>How far a chain has read the changes of one Raft group.</summary>
 /// <param name="position">Null to begin wherever a live replica is now.</param>

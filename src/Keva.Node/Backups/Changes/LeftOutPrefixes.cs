@@ -1,7 +1,7 @@
 using System.Text;
 using Keva.Store.Versions;
 
-namespace Keva.Node.Recovery.Changes;
+namespace Keva.Node.Backups.Changes;
 
 /// <summary>The prefixes whose keys a chain leaves out, with their versions.</summary>
 internal sealed class LeftOutPrefixes(IEnumerable<string> prefixes)

@@ -1,4 +1,4 @@
-namespace Keva.Node.Recovery.Changes;
+namespace Keva.Node.Backups.Changes;
 
 /// <summary>
 /// Decides when a chain records a moment, and what that moment proves. An idle cluster writes nothing. The keeper only remembers how long

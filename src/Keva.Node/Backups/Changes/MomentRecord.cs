@@ -1,6 +1,6 @@
 using Keva.Store.Backups;
 
-namespace Keva.Node.Recovery.Changes;
+namespace Keva.Node.Backups.Changes;
 
 /// <summary>A moment in a change file. All times are by the clock of the node that saved it.</summary>
 /// <param name="Time">No write of the state began later.</param>

@@ -1,8 +1,8 @@
-using Keva.Node.Copies;
-using Keva.Node.Recovery.Moments;
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Moments;
+using Keva.Node.Backups.Schedule;
 
-namespace Keva.Node.Recovery.Following;
+namespace Keva.Node.Backups.Copies;
 
 /// <summary>A backup on its way to the follower. It gets its name only when it is durable and checked.</summary>
 /// <param name="resumeAt">How many bytes an earlier attempt has left.</param>

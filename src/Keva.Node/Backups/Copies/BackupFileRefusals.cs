@@ -1,6 +1,6 @@
 using Keva.Node.Gateway;
 
-namespace Keva.Node.Recovery.Following;
+namespace Keva.Node.Backups.Copies;
 
 /// <summary>Why a node does not give its backup files.</summary>
 internal static class BackupFileRefusals

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Keva.Api;
-using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 
-namespace Keva.Node.Recovery.Following;
+namespace Keva.Node.Backups.Copies;
 
 /// <summary>Answers the members that relay this node's backup files to their clients.</summary>
 /// <param name="findFiles">Returns null if the node has no backup directory.</param>

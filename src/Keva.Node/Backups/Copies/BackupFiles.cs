@@ -1,8 +1,8 @@
 using Keva.Api;
-using Keva.Node.Recovery.Changes;
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Schedule;
 
-namespace Keva.Node.Recovery.Following;
+namespace Keva.Node.Backups.Copies;
 
 /// <summary>The backups and change files of one node. Each method throws an <see cref="IOException"/> if the node cannot answer.</summary>
 internal interface IBackupFiles

@@ -1,8 +1,8 @@
 using Keva.Api;
+using Keva.Node.Backups.Transfer;
 using Keva.Node.Base;
-using Keva.Node.Recovery.Backups;
 
-namespace Keva.Node.Recovery.Following;
+namespace Keva.Node.Backups.Copies;
 
 /// <summary>
 /// Keeps a restorable copy of a cluster's backups and changes. It copies from two nodes, so that a restart of one leaves no gap. The caller

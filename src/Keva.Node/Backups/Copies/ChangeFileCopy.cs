@@ -1,8 +1,8 @@
-using Keva.Node.Copies;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Changes;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Transfer;
 
-namespace Keva.Node.Recovery.Following;
+namespace Keva.Node.Backups.Copies;
 
 /// <summary>The copy of one change file. It grows as the original does, and a restore can read it at any time.</summary>
 /// <param name="length">The length of the local file, if there is one.</param>

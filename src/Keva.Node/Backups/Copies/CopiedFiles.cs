@@ -1,11 +1,10 @@
-using Keva.Node.Copies;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Changes;
-using Keva.Node.Recovery.Moments;
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Moments;
+using Keva.Node.Backups.Schedule;
+using Keva.Node.Backups.Transfer;
 
-namespace Keva.Node.Recovery.Following;
+namespace Keva.Node.Backups.Copies;
 
 /// <summary>How much a follower keeps of each node.</summary>
 internal sealed record CopyLimits(int Keep, long MaxChangeBytes);

@@ -1,6 +1,6 @@
-using Keva.Node.Recovery.Backups;
+using Keva.Node.Backups.Transfer;
 
-namespace Keva.Node.Recovery.Following;
+namespace Keva.Node.Backups.Copies;
 
 /// <summary>One short turn of copying from a node. Turns are short, so that a large backup never holds up the latest changes.</summary>
 /// <param name="isOver">Says whether the turn's time is up.</param>

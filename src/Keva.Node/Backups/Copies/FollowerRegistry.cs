@@ -7,7 +7,7 @@ using Keva.Node.Gateway;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Recovery.Following;
+namespace Keva.Node.Backups.Copies;
 
 /// <summary>
 /// Knows the followers that copy the backups elsewhere. Each follower has a record in group 0, so every node knows it, also after a

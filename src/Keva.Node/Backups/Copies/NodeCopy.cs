@@ -1,12 +1,11 @@
 using Keva.Api;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Schedule;
+using Keva.Node.Backups.Transfer;
 using Keva.Node.Base.Text;
-using Keva.Node.Copies;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Changes;
-using Keva.Node.Recovery.Scheduled;
 
-namespace Keva.Node.Recovery.Following;
+namespace Keva.Node.Backups.Copies;
 
 /// <summary>The copy has every write that was answered before this timestamp. Its latest state has at least this revision.</summary>
 internal sealed record SafePoint(string ClusterId, long Revision, long Timestamp);

@@ -1,7 +1,7 @@
 using Keva.Api;
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Backups.Schedule;
 
-namespace Keva.Node.Recovery.Following;
+namespace Keva.Node.Backups.Copies;
 
 /// <summary>What a node has said about its files. Files whose names do not follow Keva's pattern are left out.</summary>
 /// <param name="AskedAt">The timestamp before the request. The ages in the answer count at least from then.</param>

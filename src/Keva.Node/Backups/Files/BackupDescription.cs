@@ -1,11 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Keva.Api;
-using Keva.Node.Placement.Backups;
 using Keva.Store.Layouts;
 using Keva.Store.Versions;
 
-namespace Keva.Node.Copies;
+namespace Keva.Node.Backups.Files;
 
 /// <summary>The description at the beginning of a backup.</summary>
 /// <param name="Cluster">The name of the cluster.</param>

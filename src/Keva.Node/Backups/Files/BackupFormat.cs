@@ -1,4 +1,4 @@
-namespace Keva.Node.Placement.Backups;
+namespace Keva.Node.Backups.Files;
 
 /// <summary>
 /// A backup is a stream of frames, so the writer need not know the total length in advance. docs/development/STORAGE.md describes

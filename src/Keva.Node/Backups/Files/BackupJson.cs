@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
-using Keva.Node.Copies;
 
-namespace Keva.Node.Placement.Backups;
+namespace Keva.Node.Backups.Files;
 
 /// <summary>The JSON of a backup's description. A description is invalid if it lacks a parameter of a record's constructor.</summary>
 [JsonSourceGenerationOptions(

@@ -1,10 +1,9 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Keva.Node.Base.Text;
-using Keva.Node.Placement.Backups;
 using Keva.Store.Backups;
 
-namespace Keva.Node.Copies;
+namespace Keva.Node.Backups.Files;
 
 /// <summary>
 /// Reads a backup from a stream and verifies it. <see cref="ReadAsync"/> reports the end of the backup only after it has verified that no

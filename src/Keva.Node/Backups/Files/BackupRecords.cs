@@ -1,6 +1,6 @@
 using Keva.Store.Backups;
 
-namespace Keva.Node.Copies;
+namespace Keva.Node.Backups.Files;
 
 /// <summary>
 /// A batch of records from a backup. The records are well-formed and sorted by key. They can be used only until the next records are read

@@ -3,7 +3,7 @@ using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Routing;
 
-namespace Keva.Node.Placement.Backups;
+namespace Keva.Node.Backups.Files;
 
 /// <summary>
 /// Chooses the revision at which a backup shows all groups. The current revision is quick, but a busy group may have compacted it by the

@@ -1,7 +1,7 @@
 using System.Text;
 using Keva.Store.Layouts;
 
-namespace Keva.Node.Placement.Backups;
+namespace Keva.Node.Backups.Files;
 
 /// <summary>In the description of a backup: where the cluster wanted the keys with a prefix.</summary>
 /// <param name="Prefix">The beginning of the keys.</param>

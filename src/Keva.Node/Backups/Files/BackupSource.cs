@@ -1,17 +1,17 @@
 using System.Text;
 using Keva.Api;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Backups.Transfer;
+using Keva.Node.Base;
 using Keva.Node.Base.Text;
 using Keva.Node.Contracts;
-using Keva.Node.Copies;
 using Keva.Node.Gateway;
-using Keva.Node.Hosting;
-using Keva.Node.Recovery.Backups;
 using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 using Keva.Store.Versions;
 
-namespace Keva.Node.Placement.Backups;
+namespace Keva.Node.Backups.Files;
 
 /// <summary>Either a snapshot of the store at one revision, or the reason why there is none.</summary>
 internal readonly record struct BackupOpening(ICheckpointSnapshot? Snapshot, KevaFailure? Failure)

@@ -2,10 +2,10 @@ using System.Text;
 using System.Text.Json.Serialization;
 using Keva.Node.Placement.Replicas;
 using Keva.Raft;
-using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Placement.Backups;
+namespace Keva.Node.Backups.Files;
 
 /// <summary>A space or a part in the description of a backup.</summary>
 /// <param name="Prefix">The prefix of the space's keys.</param>

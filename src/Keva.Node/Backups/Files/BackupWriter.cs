@@ -2,12 +2,11 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Copies;
 using Keva.Node.Group.Checkpoints;
 using Keva.Store;
 using Keva.Store.Backups;
 
-namespace Keva.Node.Placement.Backups;
+namespace Keva.Node.Backups.Files;
 
 /// <summary>Writes a backup, frame by frame. The bytes that a method returns are valid until the next call.</summary>
 internal sealed class BackupWriter : IDisposable

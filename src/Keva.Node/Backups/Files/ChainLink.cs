@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Serialization;
 
-namespace Keva.Node.Placement.Backups;
+namespace Keva.Node.Backups.Files;
 
 /// <summary>In the description of a backup: which change files continue the backup.</summary>
 /// <param name="Id">The id of the chain, as in the names of its files.</param>

@@ -1,4 +1,4 @@
-namespace Keva.Node.Placement.Backups;
+namespace Keva.Node.Backups.Files;
 
 /// <summary>
 /// If a file is not a backup, guesses from its first bytes what kind of file it is. Users sometimes pass the wrong file, or a backup that

@@ -1,8 +1,9 @@
 using Keva.Journal.Checkpoints;
 using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Placement.Backups;
+namespace Keva.Node.Backups.Files;
 
 /// <summary>
 /// Merges the snapshots of several Raft groups into one, in the order of the keys. The merged chunks can only be read

@@ -5,9 +5,8 @@ using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Checkpoints;
-using Keva.Node.State;
 
-namespace Keva.Node.Placement.Backups;
+namespace Keva.Node.Backups.Files;
 
 /// <summary>This node's replica of a Raft group. A backup reads the replica's checkpoint.</summary>
 /// <param name="Group">Answers linearizable reads of the group.</param>

@@ -3,7 +3,7 @@ using Keva.Node.Group.Checkpoints;
 using Keva.Node.Group.State;
 using Keva.Store;
 
-namespace Keva.Node.Placement.Backups;
+namespace Keva.Node.Backups.Files;
 
 /// <summary>Shows a group's snapshot as it was at an earlier revision. The chunks can only be read sequentially.</summary>
 /// <param name="earlier">Must have the keys of all changes up to the snapshot's own revision.</param>

@@ -5,7 +5,7 @@ using Keva.Node.Group.Checkpoints;
 using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
 
-namespace Keva.Node.Placement.Backups;
+namespace Keva.Node.Backups.Files;
 
 /// <summary>
 /// Keeps snapshots of a space open, so that nodes without a replica can make backups. A snapshot closes when the node that asked for it no

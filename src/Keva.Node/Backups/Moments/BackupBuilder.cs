@@ -1,14 +1,13 @@
 using System.Buffers;
 using System.Globalization;
 using Keva.Journal;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Transfer;
 using Keva.Node.Base.Text;
-using Keva.Node.Copies;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Changes;
 using Keva.Store.Backups;
 
-namespace Keva.Node.Recovery.Moments;
+namespace Keva.Node.Backups.Moments;
 
 /// <summary>
 /// Builds an ordinary backup of a moment, from an earlier backup and its changes. No node runs the changes, so nothing expires meanwhile.

@@ -1,9 +1,9 @@
-using Keva.Node.Copies;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Changes;
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Schedule;
+using Keva.Node.Backups.Transfer;
 
-namespace Keva.Node.Recovery.Moments;
+namespace Keva.Node.Backups.Moments;
 
 /// <summary>A backup in a directory. Only its beginning has been read.</summary>
 /// <param name="HasKeys">Whether it has a key of a user.</param>

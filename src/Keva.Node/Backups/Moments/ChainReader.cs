@@ -1,9 +1,8 @@
-using Keva.Node.Copies;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Changes;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Transfer;
 
-namespace Keva.Node.Recovery.Moments;
+namespace Keva.Node.Backups.Moments;
 
 /// <summary>
 /// Reads the changes that continue a backup, file after file. It stops at the first file that is missing, damaged, or not the successor

@@ -1,7 +1,7 @@
 using System.Buffers;
 using Keva.Store.Backups;
 
-namespace Keva.Node.Recovery.Moments;
+namespace Keva.Node.Backups.Moments;
 
 /// <summary>Lays sorted changes over the sorted records of a backup. It holds one record, and the deleted ranges around it.</summary>
 internal sealed class ChangeMerge(ChangeSorter changes)

@@ -3,7 +3,7 @@ using Keva.Journal;
 using Keva.Journal.Sqlite;
 using Keva.Store.Backups;
 
-namespace Keva.Node.Recovery.Moments;
+namespace Keva.Node.Backups.Moments;
 
 /// <summary>Orders the changes of one key, and the deletions of ranges among them.</summary>
 /// <param name="Sequence">The change's place in the files. It orders the changes of one revision.</param>

@@ -1,9 +1,9 @@
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Changes;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Transfer;
 using Keva.Store;
 using Keva.Store.Backups;
 
-namespace Keva.Node.Recovery.Moments;
+namespace Keva.Node.Backups.Moments;
 
 /// <summary>The keys that an undo makes what they were.</summary>
 /// <param name="IsOneKey">Whether only the key that equals the prefix counts.</param>

@@ -1,9 +1,9 @@
-using Keva.Node.Copies;
-using Keva.Node.Recovery.Backups;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Transfer;
 using Keva.Store;
 using Keva.Store.Backups;
 
-namespace Keva.Node.Recovery.Moments;
+namespace Keva.Node.Backups.Moments;
 
 /// <summary>
 /// Chooses whose files to restore. After a loss, nodes that start with empty directories form a new cluster, and write the newest backups.

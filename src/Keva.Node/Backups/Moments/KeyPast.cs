@@ -1,10 +1,10 @@
 using System.Runtime.CompilerServices;
-using Keva.Node.Copies;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Changes;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Transfer;
 using Keva.Store.Backups;
 
-namespace Keva.Node.Recovery.Moments;
+namespace Keva.Node.Backups.Moments;
 
 internal enum PastChange
 {

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Keva.Node.Recovery.Moments;
+namespace Keva.Node.Backups.Moments;
 
 /// <summary>
 /// The time that a history prints beside a value. A moment's time cannot name a value: a key may change several times within one moment,

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Keva.Node.Recovery.Moments;
+namespace Keva.Node.Backups.Moments;
 
 /// <summary>A state that the cluster had.</summary>
 /// <param name="Time">By the clock of the node that saved the state: no write of the state began later.</param>

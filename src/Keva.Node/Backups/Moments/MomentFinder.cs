@@ -1,8 +1,8 @@
 using System.Globalization;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Changes;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Transfer;
 
-namespace Keva.Node.Recovery.Moments;
+namespace Keva.Node.Backups.Moments;
 
 /// <summary>Every revision from <paramref name="From"/> to <paramref name="To"/> can be restored.</summary>
 /// <param name="Damage">Why the span ends although its chain continues; null if it ends with the chain.</param>

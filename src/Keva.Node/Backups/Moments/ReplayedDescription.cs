@@ -1,12 +1,12 @@
 using System.Text;
 using Keva.Api;
-using Keva.Node.Copies;
-using Keva.Node.Hosting;
-using Keva.Node.Placement.Backups;
+using Keva.Node.Backups.Files;
+using Keva.Node.Base;
 using Keva.Store;
 using Keva.Store.Backups;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Recovery.Moments;
+namespace Keva.Node.Backups.Moments;
 
 /// <summary>
 /// Follows the groups and the rules from a backup to a later moment. The groups' log entries may be a little too early, but never too late.

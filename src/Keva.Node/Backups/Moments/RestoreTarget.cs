@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Keva.Node.Configuration.Hocon;
 
-namespace Keva.Node.Recovery.Moments;
+namespace Keva.Node.Backups.Moments;
 
 /// <summary>
 /// What <c>--until</c> asks for: a revision, a time, or, with neither, the newest state. Both together name one saved moment. Keva prints

@@ -1,4 +1,4 @@
-namespace Keva.Node.Recovery.Moments;
+namespace Keva.Node.Backups.Moments;
 
 /// <summary>
 /// Finds out whether a cluster's data was rolled back, as when machines return to a snapshot. Revisions then fall while time rises, and the

@@ -1,7 +1,7 @@
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Changes;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Transfer;
 
-namespace Keva.Node.Recovery.Moments;
+namespace Keva.Node.Backups.Moments;
 
 /// <summary>How to get the state at a moment: from this backup, and this many frames of its chain.</summary>
 internal sealed record RestorePoint(ClusterFiles Cluster, StoredBackup Backup, Moment Moment, long Frames)

@@ -1,7 +1,7 @@
+using Keva.Node.Backups.Changes;
 using Keva.Node.Base.Text;
-using Keva.Node.Recovery.Changes;
 
-namespace Keva.Node.Recovery.Moments;
+namespace Keva.Node.Backups.Moments;
 
 /// <summary>What the chains of one history say about a time. Each chain has the times of its own node's clock.</summary>
 internal sealed class TimeSearch

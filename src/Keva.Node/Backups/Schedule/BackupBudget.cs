@@ -1,7 +1,7 @@
-using Keva.Node.Platform.Telemetry.Measuring;
-using Keva.Node.Recovery.Changes;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Telemetry.Measuring;
 
-namespace Keva.Node.Recovery.Scheduled;
+namespace Keva.Node.Backups.Schedule;
 
 /// <param name="Expired">The files to delete, in this order.</param>
 /// <param name="Budget">The most that all backups and changes may take.</param>

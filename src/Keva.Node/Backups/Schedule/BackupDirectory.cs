@@ -1,7 +1,7 @@
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Changes;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Transfer;
 
-namespace Keva.Node.Recovery.Scheduled;
+namespace Keva.Node.Backups.Schedule;
 
 /// <summary>The files of one node and one cluster in a backup directory, each with its size.</summary>
 internal sealed record OwnFiles(IReadOnlyDictionary<BackupName, long> Backups, IReadOnlyDictionary<ChangeFileName, long> Changes)

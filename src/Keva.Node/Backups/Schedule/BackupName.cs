@@ -1,7 +1,7 @@
 using System.Globalization;
 using Keva.Node.Gateway;
 
-namespace Keva.Node.Recovery.Scheduled;
+namespace Keva.Node.Backups.Schedule;
 
 /// <summary>The file name of a scheduled backup, such as <c>host1-3f9c0a1b2c3d4e5f-000017-20261122T031500Z.backup</c>.</summary>
 /// <param name="Owner">The node's name and the cluster's id.</param>

@@ -1,6 +1,6 @@
-using Keva.Node.Recovery.Changes;
+using Keva.Node.Backups.Changes;
 
-namespace Keva.Node.Recovery.Scheduled;
+namespace Keva.Node.Backups.Schedule;
 
 /// <summary>Decides which of a node's backups to delete.</summary>
 internal static class BackupRetention

@@ -1,6 +1,6 @@
 using Keva.Api;
 
-namespace Keva.Node.Recovery.Scheduled;
+namespace Keva.Node.Backups.Schedule;
 
 /// <summary>A node's position among the members, which take turns so that they do not all back up at once.</summary>
 internal readonly record struct BackupTurn(int Rank, int Members);

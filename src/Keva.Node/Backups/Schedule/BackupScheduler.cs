@@ -1,16 +1,15 @@
 using Keva.Api;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Copies;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Transfer;
 using Keva.Node.Base.Text;
-using Keva.Node.Copies;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Platform.Telemetry.Measuring;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Changes;
-using Keva.Node.Recovery.Following;
+using Keva.Node.Telemetry.Measuring;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Recovery.Scheduled;
+namespace Keva.Node.Backups.Schedule;
 
 /// <summary>What scheduled backups need from their node.</summary>
 /// <param name="OpenAsync">Opens a snapshot of all Raft groups that serve.</param>

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Keva.Journal.Directories;
 using Keva.Node.Configuration.Layers;
 
-namespace Keva.Node.Recovery.Scheduled;
+namespace Keva.Node.Backups.Schedule;
 
 /// <summary>The settings under <c>backup</c>.</summary>
 /// <param name="Directory">Empty if the node writes no backups by itself.</param>

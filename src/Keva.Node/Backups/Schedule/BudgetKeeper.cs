@@ -1,8 +1,8 @@
+using Keva.Node.Backups.Transfer;
 using Keva.Node.Base.Text;
-using Keva.Node.Platform.Telemetry.Measuring;
-using Keva.Node.Recovery.Backups;
+using Keva.Node.Telemetry.Measuring;
 
-namespace Keva.Node.Recovery.Scheduled;
+namespace Keva.Node.Backups.Schedule;
 
 /// <summary>Carries out what a <see cref="BackupBudget"/> decides. Call its methods only on a thread of the directory.</summary>
 /// <param name="keep">The setting <c>backup.keep</c>.</param>

@@ -1,7 +1,7 @@
 using Keva.Node.Base.Text;
-using Keva.Node.Platform.Telemetry.Measuring;
+using Keva.Node.Telemetry.Measuring;
 
-namespace Keva.Node.Recovery.Scheduled;
+namespace Keva.Node.Backups.Schedule;
 
 /// <summary>Decides whether one backup may continue, or must stop to leave space for the journal.</summary>
 /// <remarks>

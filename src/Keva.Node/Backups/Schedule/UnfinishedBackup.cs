@@ -1,8 +1,8 @@
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Transfer;
 using Keva.Node.Base;
-using Keva.Node.Copies;
-using Keva.Node.Recovery.Backups;
 
-namespace Keva.Node.Recovery.Scheduled;
+namespace Keva.Node.Backups.Schedule;
 
 /// <summary>A file that gets a backup's name only when it is durable and checked. Until then, disposing deletes the file.</summary>
 /// <param name="refuseSpace">Returns why the file must not grow by this many bytes; null if it may. Runs on the directory's thread.</param>

@@ -1,7 +1,7 @@
 using System.IO.Enumeration;
 using Keva.Journal.Storage;
 
-namespace Keva.Node.Recovery.Backups;
+namespace Keva.Node.Backups.Transfer;
 
 /// <summary>The files in a backup directory, by their names. Every method may block, and throws if the disk fails.</summary>
 internal interface IBackupDisk

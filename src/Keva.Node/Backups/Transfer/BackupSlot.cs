@@ -1,4 +1,4 @@
-namespace Keva.Node.Recovery.Backups;
+namespace Keva.Node.Backups.Transfer;
 
 /// <summary>Lets a node make one backup at a time, to limit its load. A scheduled backup gives way to a requested backup.</summary>
 internal sealed class BackupSlot

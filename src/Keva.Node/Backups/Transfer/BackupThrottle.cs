@@ -1,4 +1,4 @@
-namespace Keva.Node.Recovery.Backups;
+namespace Keva.Node.Backups.Transfer;
 
 /// <summary>
 /// Limits the speed of a backup, so that the backup does not slow down the requests that the node serves meanwhile. Also decides how long

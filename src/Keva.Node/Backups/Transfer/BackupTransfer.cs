@@ -1,8 +1,7 @@
 using Keva.Journal.Checkpoints;
-using Keva.Node.Copies;
-using Keva.Node.Placement.Backups;
+using Keva.Node.Backups.Files;
 
-namespace Keva.Node.Recovery.Backups;
+namespace Keva.Node.Backups.Transfer;
 
 /// <summary>Takes the next bytes of a backup. The bytes are valid until the task ends.</summary>
 /// <param name="timeLeft">How much longer the receiver may keep the snapshot open (<see cref="BackupThrottle.TimeLeft"/>).</param>

@@ -1,9 +1,8 @@
 using Keva.Node.Contracts;
-using Keva.Node.Gateway;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Recovery.Backups;
+namespace Keva.Node.Backups.Transfer;
 
 /// <summary>Keeps the mover from beginning another slice while a backup opens its snapshots.</summary>
 /// <param name="cluster">Group 0.</param>

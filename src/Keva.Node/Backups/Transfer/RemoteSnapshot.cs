@@ -1,16 +1,16 @@
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Backups.Files;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Checkpoints;
-using Keva.Node.Placement.Backups;
 using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store.Checkpoints;
 
-namespace Keva.Node.Recovery.Backups;
+namespace Keva.Node.Backups.Transfer;
 
 /// <summary>
 /// A snapshot of a space. A member of the space keeps the snapshot open for this node (<see cref="SpaceSnapshotsActor"/>). All chunks come

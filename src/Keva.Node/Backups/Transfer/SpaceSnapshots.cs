@@ -1,11 +1,11 @@
 using System.Text;
+using Keva.Node.Backups.Files;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
-using Keva.Node.Placement.Backups;
 using Keva.Node.Routing;
-using Keva.Store;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Recovery.Backups;
+namespace Keva.Node.Backups.Transfer;
 
 /// <summary>
 /// Opens snapshots of the spaces for a backup: from this node's replica if the node has one, and otherwise from a member of the space.

@@ -1,4 +1,6 @@
-namespace Keva.Node.Remoting;
+using Keva.Node.Transport;
+
+namespace Keva.Node.Base.Network;
 
 /// <summary>The protocol of a connection to the port that nodes use to talk to each other.</summary>
 internal enum ConnectionKind

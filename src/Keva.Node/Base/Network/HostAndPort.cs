@@ -4,7 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using Keva.Node.Base.Text;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Base.Network;
 
 /// <summary>An address of the form <c>host:port</c>; the host is a name, an IPv4 address, or an IPv6 address without brackets.</summary>
 internal sealed record HostAndPort(string Host, int Port)

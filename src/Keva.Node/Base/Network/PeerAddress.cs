@@ -1,11 +1,11 @@
 using System.Globalization;
 using Keva.Node.Base.Text;
 
-namespace Keva.Node.Platform.Remoting.Tcp;
+namespace Keva.Node.Base.Network;
 
 /// <summary>Reads addresses of the form <c>host:port</c>, with an IPv6 address in brackets.</summary>
 /// <remarks>
-/// <see cref="Configuration.HostAndPort"/> is for this node's settings and is stricter. This parser is for addresses that other nodes send,
+/// <see cref="HostAndPort"/> is for this node's settings and is stricter. This parser is for addresses that other nodes send,
 /// and checks only what is needed to connect.
 /// </remarks>
 internal static class PeerAddress

@@ -1,4 +1,6 @@
-namespace Keva.Node.Security.Tls;
+using Keva.Node.Security.Tls;
+
+namespace Keva.Node.Base.Network;
 
 /// <summary>What a <see cref="TlsMode"/> allows, and its name.</summary>
 internal static class TlsModes

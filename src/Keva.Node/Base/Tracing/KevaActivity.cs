@@ -1,7 +1,6 @@
 using System.Diagnostics;
-using Keva.Node.Hosting;
 
-namespace Keva.Node.Telemetry.Tracing;
+namespace Keva.Node.Base.Tracing;
 
 /// <summary>
 /// Creates the spans of a node. While there is no listener, no span is created, and the only cost is to check for listeners.

@@ -4,7 +4,7 @@ using Keva.Raft.Log;
 using Keva.Raft.Messages;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Telemetry.Tracing;
+namespace Keva.Node.Base.Tracing;
 
 /// <summary>
 /// Tracks each traced write of this node's clients from the time it arrives until it is answered. The journal and the connections to peers

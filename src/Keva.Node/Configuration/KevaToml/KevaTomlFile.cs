@@ -1,3 +1,4 @@
+using Keva.Node.Base.Network;
 using Keva.Node.Configuration.Layers;
 
 namespace Keva.Node.Configuration.KevaToml;

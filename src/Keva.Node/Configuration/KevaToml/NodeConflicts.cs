@@ -1,3 +1,5 @@
+using Keva.Node.Base.Network;
+
 namespace Keva.Node.Configuration.KevaToml;
 
 /// <summary>Finds nodes in one keva.toml that have the same name, or that would listen on the same address and port.</summary>

@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
 using Keva.Node.Configuration.Hocon;
 using Keva.Node.Configuration.Layers;
-using Keva.Node.Configuration.Providers;
 using Microsoft.Extensions.Configuration;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Configuration.Providers;
 
 /// <summary>Reads settings from a HOCON file, for any .NET host.</summary>
 internal sealed class HoconConfigurationSource : FileConfigurationSource

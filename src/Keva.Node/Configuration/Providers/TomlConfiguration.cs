@@ -1,8 +1,7 @@
-using Keva.Node.Configuration.Providers;
 using Keva.Node.Configuration.Toml;
 using Microsoft.Extensions.Configuration;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Configuration.Providers;
 
 /// <summary>Reads settings from a TOML file, for any .NET host.</summary>
 internal sealed class TomlConfigurationSource : FileConfigurationSource

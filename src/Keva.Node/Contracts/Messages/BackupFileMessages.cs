@@ -1,6 +1,6 @@
 using Keva.Node.Gateway;
 
-namespace Keva.Node.Contracts;
+namespace Keva.Node.Contracts.Messages;
 
 /// <summary>Asks a member about the files in its own backup directory. The member never passes the request on.</summary>
 internal closed record BackupFileRequest;

@@ -1,6 +1,4 @@
-using Keva.Node.Remoting;
-
-namespace Keva.Node.Platform.Bootstrap;
+namespace Keva.Node.Contracts.Messages;
 
 /// <summary>
 /// A member of a cluster has greeted this node, and this node belongs to another cluster or to none. A member dials only the nodes of its

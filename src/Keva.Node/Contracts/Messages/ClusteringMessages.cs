@@ -1,8 +1,6 @@
-using Keva.Node.Gossip;
-using Keva.Node.Hosting;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Clustering;
+namespace Keva.Node.Contracts.Messages;
 
 /// <summary>What a node knows about the cluster from sources other than Akka.Cluster.</summary>
 /// <param name="Decided">The decisions in Raft's log about the Akka cluster.</param>

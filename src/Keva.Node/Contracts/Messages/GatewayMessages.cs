@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using Akka.Actor;
-using Keva.Node.Contracts;
+using Keva.Node.Gateway;
 using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Gateway;
+namespace Keva.Node.Contracts.Messages;
 
 /// <summary>A client's write. The answer is a <see cref="WriteOutcome"/>.</summary>
 internal sealed record ClientWrite(ICommand Command, WriteRouting Routing)

@@ -1,9 +1,8 @@
-using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Serf;
 
-namespace Keva.Node.Gossip;
+namespace Keva.Node.Contracts.Messages;
 
 /// <summary>
 /// Sets the seeds, as <c>host:port</c>. The gossip actor contacts the seeds at once to join their cluster. As long as this node knows no

@@ -1,9 +1,8 @@
-using Keva.Node.Consensus;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Journaling;
+namespace Keva.Node.Contracts.Messages;
 
 /// <summary>Make this write durable. The sender gets <see cref="WritesPersisted"/>.</summary>
 internal sealed record PersistWrite(JournalWrite Write);

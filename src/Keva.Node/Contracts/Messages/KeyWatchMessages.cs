@@ -1,9 +1,11 @@
 using System.Threading.Channels;
 using Keva.Node.Gateway;
+using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Rounds;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Watching;
+namespace Keva.Node.Contracts.Messages;
 
 /// <summary>Sent by the store: these changes were applied.</summary>
 /// <param name="Changes">The changes, in order. The changes of one revision are never split across messages.</param>

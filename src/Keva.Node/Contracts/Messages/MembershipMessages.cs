@@ -1,9 +1,6 @@
-using Keva.Node.Consensus;
-using Keva.Node.Hosting;
-using Keva.Node.Remoting;
 using Keva.Raft;
 
-namespace Keva.Node.Membership;
+namespace Keva.Node.Contracts.Messages;
 
 /// <summary>
 /// Sent to the node's top-level actor: the node is part of a cluster from now on. The node's stored identity says which cluster.

@@ -1,7 +1,7 @@
-namespace Keva.Node.Hosting;
+namespace Keva.Node.Contracts.Messages;
 
 /// <summary>
-/// Finish the waiting requests, and refuse new ones. Sent after <see cref="Consensus.PrepareToStop"/>. The answer is
+/// Finish the waiting requests, and refuse new ones. Sent after <see cref="PrepareToStop"/>. The answer is
 /// <see cref="NodeStopped"/>.
 /// </summary>
 internal sealed record StopNode

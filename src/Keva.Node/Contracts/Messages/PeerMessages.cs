@@ -1,7 +1,7 @@
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Remoting;
+namespace Keva.Node.Contracts.Messages;
 
 /// <summary>
 /// Send this message to the peer. If the peer is not connected, the message is dropped, just as a network may drop it. The message is also
@@ -12,7 +12,7 @@ internal sealed record SendToPeer(NodeId To, GroupId Group, RaftMessage Message)
 
 /// <summary>
 /// Sent to the membership actor: from now on, report to the sender which nodes exist and which are connected, by sending it
-/// <see cref="Consensus.PeersChanged"/>, <see cref="Consensus.PeerConnected"/> and <see cref="Consensus.PeerDisconnected"/>.
+/// <see cref="PeersChanged"/>, <see cref="PeerConnected"/> and <see cref="PeerDisconnected"/>.
 /// </summary>
 internal sealed record WatchPeers
 {

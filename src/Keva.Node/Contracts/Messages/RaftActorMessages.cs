@@ -1,14 +1,12 @@
 using Akka.Actor;
 using Keva.Journal;
-using Keva.Node.Gossip;
-using Keva.Node.Remoting;
 using Keva.Node.Security.Tls;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Consensus;
+namespace Keva.Node.Contracts.Messages;
 
 /// <summary>Proposals from this node's clients. They are valid for one term only.</summary>
 internal sealed record Propose(Term Term, IReadOnlyList<Proposal> Proposals);

@@ -8,11 +8,12 @@ using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Ranges;
 using Keva.Store.Rounds;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.State;
+namespace Keva.Node.Contracts.Messages;
 
 /// <summary>
-/// Apply these committed entries, which follow the last applied one. The sender gets <see cref="Consensus.EntriesApplied"/>.
+/// Apply these committed entries, which follow the last applied one. The sender gets <see cref="EntriesApplied"/>.
 /// </summary>
 internal sealed record ApplyEntries(EntryBatch Entries)
 {

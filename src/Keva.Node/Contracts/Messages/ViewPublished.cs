@@ -1,6 +1,7 @@
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
 
-namespace Keva.Node.Consensus;
+namespace Keva.Node.Contracts.Messages;
 
 /// <summary>
 /// Sent to the gateway whenever the node's <see cref="ClusterView"/> has changed, and from time to time even without a change.

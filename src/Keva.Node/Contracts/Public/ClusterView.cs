@@ -1,6 +1,6 @@
 using Keva.Node.Clustering;
+using Keva.Node.Contracts;
 using Keva.Node.Health;
-using Keva.Node.Remoting;
 using Keva.Node.Security.Tls;
 using Keva.Raft;
 using Keva.Raft.Messages;

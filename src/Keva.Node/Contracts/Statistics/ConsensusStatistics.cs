@@ -1,4 +1,4 @@
-namespace Keva.Node.Consensus;
+namespace Keva.Node.Contracts.Statistics;
 
 /// <summary>Raft statistics that are not part of <c>ClusterView</c>. Immutable; replaced as a whole.</summary>
 /// <param name="LastIndex">The last index in the log.</param>

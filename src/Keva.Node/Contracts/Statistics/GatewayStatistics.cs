@@ -1,7 +1,7 @@
-using Keva.Node.Contracts.Statistics;
+using Keva.Node.Gateway;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Gateway;
+namespace Keva.Node.Contracts.Statistics;
 
 /// <summary>Statistics of the gateway, readable from any thread. Those of group 0 count the failures of all Raft groups.</summary>
 internal sealed class GatewayStatistics

@@ -1,7 +1,6 @@
-using Keva.Node.Contracts;
 using Keva.Serf;
 
-namespace Keva.Node.Gossip;
+namespace Keva.Node.Contracts.Statistics;
 
 /// <summary>Gossip statistics, readable from any thread. Only the gossip actor writes them.</summary>
 internal sealed class GossipStatistics

@@ -1,11 +1,8 @@
 using Keva.Api;
-using Keva.Node.Contracts;
-using Keva.Node.Gateway;
-using Keva.Node.Gossip;
-using Keva.Node.State;
-using Keva.Node.Telemetry.Tracing;
+using Keva.Node.Base.Tracing;
+using Keva.Node.Contracts.Messages;
 
-namespace Keva.Node.Hosting;
+namespace Keva.Node.Contracts.Statistics;
 
 /// <summary>The statistics of a node's actors. Updating them costs almost nothing, so they are updated even if nobody reads them.</summary>
 internal sealed class NodeStatistics

@@ -1,6 +1,4 @@
-using Keva.Node.Consensus;
 using Keva.Node.Gateway;
-using Keva.Node.State;
 
 namespace Keva.Node.Contracts.Statistics;
 

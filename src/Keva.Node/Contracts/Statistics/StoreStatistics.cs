@@ -2,7 +2,7 @@ using Keva.Store;
 using Keva.Store.Idempotency;
 using Keva.Store.Rounds;
 
-namespace Keva.Node.State;
+namespace Keva.Node.Contracts.Statistics;
 
 /// <summary>Statistics of the state machine, readable from any thread. Only the store actor writes them.</summary>
 internal sealed class StoreStatistics

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 
-namespace Keva.Node.Platform.Gossip.Sockets;
+namespace Keva.Node.Gossip.Sockets;
 
 /// <summary>
 /// Chooses the address at which other nodes reach this one. Normally that is the address on which the node listens. If the node listens on

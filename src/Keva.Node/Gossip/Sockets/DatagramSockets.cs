@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Keva.Node.Dispatch;
 
-namespace Keva.Node.Platform.Gossip.Sockets;
+namespace Keva.Node.Gossip.Sockets;
 
 /// <summary>The UDP sockets, one on each address on which the node listens for streams.</summary>
 internal sealed class DatagramSockets : IAsyncDisposable

@@ -1,9 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Keva.Node.Base.Network;
-using Keva.Node.Platform.Admission;
-using Keva.Node.Platform.Gossip.Sockets;
-using Keva.Node.Platform.Remoting.Tcp;
+using Keva.Node.Security.Admission;
 
 namespace Keva.Node.Gossip.Sockets;
 

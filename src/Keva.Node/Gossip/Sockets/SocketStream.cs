@@ -3,10 +3,8 @@ using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
 using Keva.Node.Base.Network;
-using Keva.Node.Gossip;
-using Keva.Node.Gossip.Sockets;
 
-namespace Keva.Node.Platform.Gossip.Sockets;
+namespace Keva.Node.Gossip.Sockets;
 
 /// <summary>
 /// A TCP connection that carries gossip, opened by either side. Both the number of bytes that it may receive and its lifetime are limited.

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Keva.Node.Group.FailureDetection;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 using Keva.Store;
 
 namespace Keva.Node.Group.Capacity;

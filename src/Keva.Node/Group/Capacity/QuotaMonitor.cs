@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 using Keva.Raft;
 using Keva.Raft.Messages;
 

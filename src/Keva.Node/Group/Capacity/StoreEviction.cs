@@ -1,5 +1,6 @@
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Group.Capacity;
 

@@ -1,14 +1,13 @@
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
-using Keva.Node.Group.Checkpoints;
 using Keva.Node.Group.State;
 using Keva.Raft.History;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Checkpoints;
 
-namespace Keva.Node.State;
+namespace Keva.Node.Group.Checkpoints;
 
 /// <summary>The state in the checkpoint. If there is no checkpoint, the state is empty and there is no configuration.</summary>
 internal sealed record CheckpointLoaded(StateMachine State, ClusterConfiguration? Configuration)

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Keva.Journal;
 
-namespace Keva.Node.State;
+namespace Keva.Node.Group.Checkpoints;
 
 /// <summary>
 /// Asks the store to write a checkpoint that covers all entries applied so far. The answer is <see cref="CheckpointBrought"/>.

@@ -1,8 +1,7 @@
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Node.Base;
-using Keva.Node.Consensus;
-using Keva.Node.State;
+using Keva.Node.Contracts.Messages;
 using Keva.Raft;
 using Keva.Raft.History;
 using Keva.Raft.Membership;

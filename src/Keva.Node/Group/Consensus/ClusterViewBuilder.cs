@@ -1,12 +1,11 @@
 using Keva.Node.Clustering;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
-using Keva.Node.Gossip;
 using Keva.Node.Group.Capacity;
-using Keva.Node.Group.Consensus;
-using Keva.Node.Group.Membership;
+using Keva.Node.Group.Upgrades;
 using Keva.Node.Health;
-using Keva.Node.Remoting;
 using Keva.Node.Security.Tls;
 using Keva.Raft;
 using Keva.Raft.Driver;
@@ -14,7 +13,7 @@ using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Consensus;
+namespace Keva.Node.Group.Consensus;
 
 /// <summary>This node and its cluster.</summary>
 /// <param name="SelfAddresses">The addresses at which others reach this node.</param>

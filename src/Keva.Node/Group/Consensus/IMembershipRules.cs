@@ -1,7 +1,6 @@
-using Keva.Node.Clustering;
-using Keva.Node.Consensus;
-using Keva.Node.Gossip;
-using Keva.Node.Group.Membership;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Group.Upgrades;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;

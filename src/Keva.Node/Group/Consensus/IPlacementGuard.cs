@@ -1,8 +1,9 @@
+using Keva.Node.Membership.Votes;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Group.Membership;
+namespace Keva.Node.Group.Consensus;
 
 /// <summary>
 /// What the leader of group 0 checks when it appends a removal, a new space or a new part. So its log orders these entries against each

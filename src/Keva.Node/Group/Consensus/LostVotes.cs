@@ -2,7 +2,7 @@ using Keva.Node.Base.Text;
 using Keva.Raft;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Group.Membership;
+namespace Keva.Node.Group.Consensus;
 
 /// <summary>Remembers why each former voter is a learner now, as far as this node has seen the change in its log.</summary>
 internal sealed class LostVotes

@@ -1,14 +1,12 @@
 using Akka.Actor;
-using Keva.Node.Journaling;
-using Keva.Node.Remoting;
-using Keva.Node.State;
+using Keva.Node.Contracts.Messages;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Consensus;
+namespace Keva.Node.Group.Consensus;
 
 /// <summary>The actors that the consensus actor works with.</summary>
 /// <param name="Membership">The actor that connects to the other nodes. The consensus reports the members to it.</param>

@@ -1,6 +1,6 @@
 using Keva.Node.Configuration.Layers;
 
-namespace Keva.Node.Consensus;
+namespace Keva.Node.Group.Consensus;
 
 /// <summary>
 /// <c>raft</c>: the consensus. Pre-vote and check-quorum are always on, because a cluster cannot work reliably without them.

@@ -1,6 +1,5 @@
 using Keva.Node.Base.Text;
-using Keva.Node.Consensus;
-using Keva.Node.Group.Membership;
+using Keva.Node.Group.Upgrades;
 using Keva.Node.Health;
 using Keva.Raft;
 using Keva.Raft.Driver;

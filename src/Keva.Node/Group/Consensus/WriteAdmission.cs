@@ -1,10 +1,9 @@
-using Keva.Node.Consensus;
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Group.Capacity;
-using Keva.Node.Group.Membership;
 using Keva.Node.Group.Expiry;
 using Keva.Node.Group.FailureDetection;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Group.Upgrades;
+using Keva.Node.Memory;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Log;

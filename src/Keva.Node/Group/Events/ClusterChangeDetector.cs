@@ -1,6 +1,8 @@
+using Keva.Node.Contracts;
+using Keva.Node.Gateway;
 using Keva.Raft;
 
-namespace Keva.Node.Gateway.Events;
+namespace Keva.Node.Group.Events;
 
 /// <summary>
 /// Finds out what happened between one view of the cluster and the next. A view is what this node knows about the cluster at one moment.

@@ -1,6 +1,8 @@
 using System.Threading.Channels;
+using Keva.Node.Contracts;
+using Keva.Node.Gateway;
 
-namespace Keva.Node.Gateway.Events;
+namespace Keva.Node.Group.Events;
 
 /// <summary>
 /// Keeps the latest events in the cluster, and reports new ones to watchers. Only one actor may use an instance. If a watcher stops reading

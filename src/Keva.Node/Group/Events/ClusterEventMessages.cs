@@ -1,6 +1,7 @@
 using System.Threading.Channels;
+using Keva.Node.Contracts;
 
-namespace Keva.Node.Gateway.Events;
+namespace Keva.Node.Group.Events;
 
 /// <summary>Asks the gateway to report events in the cluster. The answer is <see cref="ClusterEventsWatched"/>.</summary>
 /// <param name="Since">The last event that the watcher knows; null to get only new events.</param>

@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 using Akka.Actor;
-using Keva.Node.Gateway.Events;
+using Keva.Node.Contracts;
 
 namespace Keva.Node.Group.Events;
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts;
 using Keva.Node.Health;
 using Keva.Raft;
 using Keva.Raft.Driver;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Keva.Store;
 using Keva.Store.Backups;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Group.Feeds;
 

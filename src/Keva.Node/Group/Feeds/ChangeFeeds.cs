@@ -1,4 +1,4 @@
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 
 namespace Keva.Node.Group.Feeds;
 

@@ -1,8 +1,7 @@
 using Keva.Node.Base;
-using Keva.Node.Consensus;
 using Keva.Node.Group.FailureDetection;
 using Keva.Node.Health;
-using Keva.Node.Platform.Fitness;
+using Keva.Node.Health.Fitness;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Messages;

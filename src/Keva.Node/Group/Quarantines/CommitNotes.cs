@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using Keva.Journal.Storage;
 using Keva.Node.Contracts;
-using Keva.Node.Remoting;
 using Keva.Raft;
 
 namespace Keva.Node.Group.Quarantines;

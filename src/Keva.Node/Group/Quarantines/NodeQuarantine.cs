@@ -3,7 +3,6 @@ using Keva.Node.Base;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
-using Keva.Node.Remoting;
 using Keva.Raft;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

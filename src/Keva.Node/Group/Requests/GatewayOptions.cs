@@ -1,7 +1,7 @@
-using Keva.Node.Group.Requests;
-using Keva.Store;
+using Keva.Node.Gateway;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Gateway;
+namespace Keva.Node.Group.Requests;
 
 /// <summary>The gateway's timeouts, and its limit on the total size of waiting writes.</summary>
 /// <param name="RequestTimeout">The gateway answers every request within this time.</param>

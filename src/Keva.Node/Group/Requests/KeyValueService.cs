@@ -1,13 +1,12 @@
 using System.Diagnostics;
 using System.Threading.Channels;
 using Akka.Actor;
+using Keva.Node.Base.Tracing;
 using Keva.Node.Contracts;
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Platform.Memory;
-using Keva.Node.Telemetry.Tracing;
+using Keva.Node.Memory;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Commands;

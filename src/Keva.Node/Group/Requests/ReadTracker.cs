@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
-using Keva.Node.State;
 using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Ranges;
@@ -20,10 +19,10 @@ internal readonly record struct StoreRead(
 {
     public IReadOnlyList<RangeTransaction>? Transactions { get; init; }
 
-    /// <inheritdoc cref="Node.State.ReadKeys.Revisions"/>
+    /// <inheritdoc cref="Contracts.Messages.ReadKeys.Revisions"/>
     public IReadOnlyList<long>? Revisions { get; init; }
 
-    /// <inheritdoc cref="Node.State.ReadKeys.After"/>
+    /// <inheritdoc cref="Contracts.Messages.ReadKeys.After"/>
     public Hold? After { get; init; }
 }
 

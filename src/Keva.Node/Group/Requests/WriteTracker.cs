@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using Keva.Node.Consensus;
+using Keva.Node.Base.Tracing;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
-using Keva.Node.Telemetry.Tracing;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Messages;

@@ -2,14 +2,14 @@ using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Base;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Group.Checkpoints;
-using Keva.Node.Group.Snapshots;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Store.Snapshots;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.State;
+namespace Keva.Node.Group.Snapshots;
 
 /// <summary>
 /// Sends the checkpoint as a snapshot to followers that lag too far behind to catch up from the log, and receives a snapshot if this node
@@ -64,7 +64,7 @@ internal sealed class SnapshotActor : ReceiveActor
     /// </summary>
     public bool NeedsLatest { get; init; }
 
-    /// <inheritdoc cref="Platform.Memory.NodeMemory.StateDropped"/>
+    /// <inheritdoc cref="Memory.NodeMemory.StateDropped"/>
     internal Action? BeforeLoad { get; init; }
 
     protected override void PostStop()

@@ -1,8 +1,7 @@
 using System.Runtime.InteropServices;
 using Akka.Actor;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Group.Checkpoints;
-using Keva.Node.State;
-using Keva.Node.Watching;
 using Keva.Store;
 
 namespace Keva.Node.Group.State;

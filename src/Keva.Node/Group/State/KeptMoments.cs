@@ -1,7 +1,8 @@
 using Keva.Node.Group.Watching;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Group.State;
 

@@ -1,10 +1,9 @@
 using Keva.Node.Gateway;
-using Keva.Node.Group.State;
 using Keva.Node.Group.Watching;
 using Keva.Store;
 using Keva.Store.Versions;
 
-namespace Keva.Node.State;
+namespace Keva.Node.Group.State;
 
 /// <summary>
 /// Lists keys in pages. The time to build a page depends on the number of items on the page, not on the number of keys in the store. If a

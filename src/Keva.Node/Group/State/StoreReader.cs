@@ -1,8 +1,8 @@
 using Akka.Actor;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Checkpoints;
 using Keva.Node.Group.Expiry;
-using Keva.Node.State;
 using Keva.Store;
 using Keva.Store.Ranges;
 

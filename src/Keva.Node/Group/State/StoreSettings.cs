@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Keva.Node.Configuration.Layers;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 
-namespace Keva.Node.State;
+namespace Keva.Node.Group.State;
 
 /// <summary><c>store</c>: the key-value state machine. The limits on keys and values must be equal on all nodes of a cluster.</summary>
 internal sealed record StoreSettings

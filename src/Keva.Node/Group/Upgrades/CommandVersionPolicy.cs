@@ -1,9 +1,9 @@
-using Keva.Node.Consensus;
+using Keva.Node.Contracts.Messages;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Group.Membership;
+namespace Keva.Node.Group.Upgrades;
 
 /// <summary>Decides which version of log commands a cluster may use while its nodes are upgraded one by one.</summary>
 /// <param name="self">This node, which can read the latest version.</param>

@@ -1,12 +1,12 @@
 using Keva.Node.Base;
-using Keva.Node.Consensus;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store.Commands;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Group.Membership;
+namespace Keva.Node.Group.Upgrades;
 
 /// <summary>
 /// Brings a cluster that an older release has left below <see cref="CommandVersions.Floor"/> up to that version. Until then, this node

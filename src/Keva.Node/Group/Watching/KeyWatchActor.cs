@@ -1,14 +1,15 @@
 using System.Threading.Channels;
 using Akka.Actor;
 using Keva.Node.Contracts.Messages;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
-using Keva.Node.Group.Watching;
-using Keva.Node.Platform.Memory;
-using Keva.Node.State;
+using Keva.Node.Memory;
+using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Watching;
+namespace Keva.Node.Group.Watching;
 
 /// <summary>
 /// Reports changes of keys to watchers, and keeps the latest changes. The actor reports what this node has applied, so it works without a

@@ -1,5 +1,5 @@
 using System.Threading.Channels;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 using Keva.Node.Watching;
 using Keva.Store;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Group.Watching;
 

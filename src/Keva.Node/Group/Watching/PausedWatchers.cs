@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Keva.Node.Watching;
+using Keva.Node.Contracts.Messages;
 using Keva.Store;
 using Keva.Store.Rounds;
 

@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace Keva.Node.Platform.Fitness;
+namespace Keva.Node.Health.Fitness;
 
 /// <summary>Tells a stuck actor from a busy actor. A busy actor may have a long queue, but keeps making steps.</summary>
 /// <param name="steps">Returns a count that grows with each message, and during a message that takes long.</param>

@@ -1,7 +1,7 @@
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Fitness;
+namespace Keva.Node.Health.Fitness;
 
 /// <summary>
 /// Decides whether this node has a fault that another leader would cure. A symptom counts only while the peers report that they do not

@@ -1,10 +1,9 @@
 using Keva.Journal;
-using Keva.Node.Health;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Fitness;
+namespace Keva.Node.Health.Fitness;
 
 /// <summary>
 /// Knows how fit each member is to lead, for all Raft groups of this node. Collects this node's measurements for the

@@ -1,6 +1,6 @@
 using Keva.Journal;
 
-namespace Keva.Node.Platform.Fitness;
+namespace Keva.Node.Health.Fitness;
 
 /// <summary>Samples how long the journal's transactions take. The median ignores a single slow transaction.</summary>
 internal sealed class SyncTimes

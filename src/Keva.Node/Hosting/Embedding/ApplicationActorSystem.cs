@@ -3,10 +3,10 @@ using Akka.Actor.Setup;
 using Akka.Cluster;
 using Akka.Configuration;
 using Akka.Hosting;
-using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
-using Keva.Node.Platform.Clustering;
-using Keva.Node.Platform.Remoting.Associations;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Membership.Clustering;
+using Keva.Node.Transport.Associations;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Keva.Node.Hosting.Embedding;

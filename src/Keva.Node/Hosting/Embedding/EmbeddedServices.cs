@@ -1,4 +1,3 @@
-using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Gossip;
 using Keva.Node.Watching;

@@ -1,5 +1,6 @@
 using System.Collections;
 using Keva.Node.Configuration;
+using Keva.Node.Hosting.Settings;
 using Microsoft.Extensions.Configuration;
 
 namespace Keva.Node.Hosting.Embedding;

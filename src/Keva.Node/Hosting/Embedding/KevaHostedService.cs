@@ -1,4 +1,4 @@
-using Keva.Node.Clustering;
+using Keva.Node.Contracts.Messages;
 using Microsoft.Extensions.Hosting;
 
 namespace Keva.Node.Hosting.Embedding;

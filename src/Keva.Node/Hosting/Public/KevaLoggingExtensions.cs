@@ -2,7 +2,7 @@ using Keva.Node.Configuration;
 using Keva.Node.Hosting;
 using Keva.Node.Hosting.Embedding;
 using Keva.Node.Hosting.Settings;
-using Keva.Node.Platform.Telemetry.Otlp;
+using Keva.Node.Telemetry.Otlp;
 
 // The class is in Microsoft's namespace, so that code that configures a host's logging needs no extra "using" directive.
 namespace Microsoft.Extensions.Logging;

@@ -5,6 +5,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Gossip;
 using Keva.Node.Hosting;
 using Keva.Node.Hosting.Embedding;
+using Keva.Node.Hosting.Settings;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;

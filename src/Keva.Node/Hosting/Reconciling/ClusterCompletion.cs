@@ -8,7 +8,7 @@ using Keva.Node.Telemetry.Warnings;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Service.Reconciling;
+namespace Keva.Node.Hosting.Reconciling;
 
 /// <summary>
 /// The last steps for a new or recovered cluster, once group 0 has a leader. A record in group 0 ends a recovery, so that its order does

@@ -2,11 +2,11 @@ using System.Collections.Immutable;
 using System.Text;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Service.Reconciling;
+namespace Keva.Node.Hosting.Reconciling;
 
 /// <summary>Registers the tokens of <c>security.first-tokens</c>. A token that the cluster has revoked never returns.</summary>
 internal sealed class FirstTokens(ReconcilerSetup setup)

@@ -1,17 +1,17 @@
 using System.Text;
+using Keva.Node.Backups.Files;
 using Keva.Node.Base.Text;
 using Keva.Node.Configuration;
-using Keva.Node.Copies;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
-using Keva.Node.Offline;
-using Keva.Node.Placement.Removals;
+using Keva.Node.Membership.Removals;
 using Keva.Node.Recovery.Repairs;
+using Keva.Node.Recovery.Replicas;
 using Keva.Node.Recovery.Unattended;
 using Keva.Node.Telemetry.Warnings;
 
-namespace Keva.Node.Service.Reconciling;
+namespace Keva.Node.Hosting.Reconciling;
 
 /// <summary>
 /// Brings back the spaces and parts that have lost their majority, as <c>keva cluster repair</c> would. Every node makes the same plan from

@@ -1,19 +1,20 @@
 using Akka.Actor;
 using Keva.Node.Base;
 using Keva.Node.Configuration;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Gossip;
 using Keva.Node.Health;
 using Keva.Node.Membership;
-using Keva.Node.Placement.Removals;
-using Keva.Node.Placement.Stops;
+using Keva.Node.Membership.Removals;
+using Keva.Node.Membership.Stops;
 using Keva.Node.Recovery.Unattended;
 using Keva.Node.Telemetry.Warnings;
-using Keva.Store;
-using Keva.Store.Rounds;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Service.Reconciling;
+namespace Keva.Node.Hosting.Reconciling;
 
 /// <summary>
 /// Does what an operator would otherwise do by hand: it removes surplus members, recovers a lost cluster, registers the first tokens, and

@@ -1,15 +1,14 @@
 using Akka.Hosting;
 using Keva.Journal.Directories;
 using Keva.Journal.Storage;
-using Keva.Node.Configuration;
+using Keva.Node.Backups.Transfer;
 using Keva.Node.Configuration.Layers;
-using Keva.Node.Recovery.Backups;
+using Keva.Node.Contracts;
+using Keva.Node.Hosting.Settings;
 using Keva.Node.Recovery.Unattended;
-using Keva.Node.Remoting;
-using Keva.Node.Service.Operations;
-using Keva.Node.Service.Reconciling;
+using Keva.Node.Services.Operations;
 
-namespace Keva.Node.Hosting;
+namespace Keva.Node.Hosting.Reconciling;
 
 /// <summary>Runs the <see cref="Reconciler"/> on a node's real files.</summary>
 internal sealed class ReconcilerHost(NodeSettings settings, long maxDataBytes) : IDisposable

@@ -1,11 +1,10 @@
+using Keva.Node.Backups.Moments;
 using Keva.Node.Base.Text;
-using Keva.Node.Recovery.Moments;
 using Keva.Node.Recovery.Repairs;
 using Keva.Node.Recovery.Unattended;
-using Keva.Serf;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Service.Reconciling;
+namespace Keva.Node.Hosting.Reconciling;
 
 internal static partial class ReconcilerLog
 {

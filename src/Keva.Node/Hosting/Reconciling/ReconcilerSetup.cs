@@ -1,13 +1,12 @@
 using Akka.Hosting;
 using Keva.Node.Contracts;
-using Keva.Node.Hosting;
 using Keva.Node.Membership;
 using Keva.Node.Recovery.Unattended;
-using Keva.Node.Security.Tls;
-using Keva.Node.Service.Operations;
+using Keva.Node.Security;
+using Keva.Node.Services.Operations;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Service.Reconciling;
+namespace Keva.Node.Hosting.Reconciling;
 
 /// <summary>What the <see cref="Reconciler"/> needs from a running node.</summary>
 internal sealed record ReconcilerSetup(

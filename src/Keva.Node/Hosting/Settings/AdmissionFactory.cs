@@ -1,10 +1,9 @@
 using Keva.Journal.Directories;
-using Keva.Node.Configuration;
+using Keva.Node.Contracts;
 using Keva.Node.Gossip;
-using Keva.Node.Platform.Admission;
-using Keva.Node.Platform.Security;
-using Keva.Node.Remoting;
-using Keva.Node.Service.Access;
+using Keva.Node.Security;
+using Keva.Node.Security.Admission;
+using Keva.Node.Services.Access;
 
 namespace Keva.Node.Hosting.Settings;
 

@@ -3,8 +3,7 @@ using System.Net.Sockets;
 using Keva.Journal.Directories;
 using Keva.Node.Base.Network;
 using Keva.Node.Configuration;
-using Keva.Node.Security.Tls;
-using Keva.Node.Service.Access;
+using Keva.Node.Services.Access;
 
 namespace Keva.Node.Hosting.Settings;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Keva.Node.Configuration;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 using Keva.Node.Security.Tls;
 
 namespace Keva.Node.Hosting.Settings;

@@ -1,6 +1,5 @@
-using Keva.Node.Configuration;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Platform.Security;
+using Keva.Node.Http.Server;
+using Keva.Node.Security;
 
 namespace Keva.Node.Hosting.Settings;
 

@@ -1,4 +1,3 @@
-using Keva.Node.Configuration;
 using Keva.Node.Membership;
 
 namespace Keva.Node.Hosting.Settings;

@@ -2,9 +2,8 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using Keva.Node.Base.Text;
-using Keva.Node.Configuration;
-using Keva.Node.Platform.Memory;
-using Keva.Node.Platform.Remoting.Associations;
+using Keva.Node.Memory;
+using Keva.Node.Transport.Associations;
 
 namespace Keva.Node.Hosting.Settings;
 

@@ -1,20 +1,22 @@
 using System.Collections.Immutable;
-using Keva.Node.Clustering;
-using Keva.Node.Consensus;
+using Keva.Node.Backups.Schedule;
+using Keva.Node.Base.Network;
+using Keva.Node.Configuration;
 using Keva.Node.Dispatch;
-using Keva.Node.Gateway;
 using Keva.Node.Gossip;
+using Keva.Node.Group.Consensus;
+using Keva.Node.Group.State;
+using Keva.Node.Http.Server;
 using Keva.Node.Journaling;
 using Keva.Node.Journaling.Sql;
 using Keva.Node.Membership;
-using Keva.Node.Recovery.Scheduled;
-using Keva.Node.Remoting;
-using Keva.Node.Security.Tls;
-using Keva.Node.State;
+using Keva.Node.Membership.Clustering;
+using Keva.Node.Security;
 using Keva.Node.Telemetry;
 using Keva.Node.Telemetry.Warnings;
+using Keva.Node.Transport;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Hosting.Settings;
 
 /// <summary>
 /// The settings of a node. They have been checked, and never change. The code contains no default values: all of them are in

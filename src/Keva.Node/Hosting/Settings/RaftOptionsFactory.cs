@@ -1,5 +1,4 @@
-using Keva.Node.Configuration;
-using Keva.Node.Consensus;
+using Keva.Node.Group.Consensus;
 using Keva.Raft;
 
 namespace Keva.Node.Hosting.Settings;

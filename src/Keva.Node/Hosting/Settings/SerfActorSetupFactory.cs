@@ -1,7 +1,7 @@
 using Keva.Journal.Directories;
-using Keva.Node.Configuration;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gossip;
-using Keva.Node.Remoting;
 
 namespace Keva.Node.Hosting.Settings;
 

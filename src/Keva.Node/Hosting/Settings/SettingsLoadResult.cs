@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using Keva.Node.Configuration;
 
-namespace Keva.Node.Configuration;
+namespace Keva.Node.Hosting.Settings;
 
 /// <summary>The settings of a node, or the problems with its configuration.</summary>
 /// <param name="Settings">Null if there are problems.</param>

@@ -3,13 +3,13 @@ using Keva.Journal.Directories;
 using Keva.Node.Base.Text;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
-using Keva.Node.Consensus;
-using Keva.Node.Gateway;
 using Keva.Node.Gossip;
+using Keva.Node.Group.Consensus;
+using Keva.Node.Http.Server;
 using Keva.Node.Journaling.Sql;
-using Keva.Node.Platform.Gossip;
-using Keva.Node.Remoting;
+using Keva.Node.Security;
 using Keva.Node.Security.Tls;
+using Keva.Node.Transport;
 
 namespace Keva.Node.Hosting.Settings;
 

@@ -1,8 +1,7 @@
 using System.Text;
 using Keva.Node.Base;
-using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
-using Keva.Node.Platform.Telemetry.Warnings;
+using Keva.Node.Telemetry.Warnings;
 
 namespace Keva.Node.Hosting.Settings;
 

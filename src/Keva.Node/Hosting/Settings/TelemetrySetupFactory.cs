@@ -1,5 +1,4 @@
-using Keva.Node.Configuration;
-using Keva.Node.Platform.Telemetry;
+using Keva.Node.Telemetry;
 
 namespace Keva.Node.Hosting.Settings;
 

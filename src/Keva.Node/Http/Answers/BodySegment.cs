@@ -1,7 +1,7 @@
 using System.Buffers.Text;
 using System.Text.Encodings.Web;
 
-namespace Keva.Node.Fronts.Http.Answers;
+namespace Keva.Node.Http.Answers;
 
 internal enum SegmentFormat
 {

@@ -1,9 +1,9 @@
 using System.IO.Pipelines;
 using Keva.Node.Base;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Server;
 
-namespace Keva.Node.Fronts.Http.Answers;
+namespace Keva.Node.Http.Answers;
 
 /// <summary>
 /// Sends long bodies in slices, no faster than each client reads. Limits the memory that the unread bodies of all clients take together.

@@ -1,7 +1,8 @@
 using Keva.Node.Contracts;
+using Keva.Node.Gateway;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Gateway;
+namespace Keva.Node.Http.Answers;
 
 /// <summary>How an error is represented in HTTP.</summary>
 /// <param name="Status">The HTTP status.</param>

@@ -1,10 +1,11 @@
 using System.Globalization;
 using System.Text;
 using Keva.Api;
-using Keva.Node.Fronts.Http.Answers;
+using Keva.Node.Gateway;
+using Keva.Node.Http.Server;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http.Answers;
 
 /// <summary>Writes <c>{"error":"one sentence","code":"…"}</c> with the status from <see cref="ErrorMap"/>.</summary>
 internal static class ErrorResponse

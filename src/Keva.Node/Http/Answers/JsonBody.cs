@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using System.Text.Unicode;
 
-namespace Keva.Node.Fronts.Http.Answers;
+namespace Keva.Node.Http.Answers;
 
 /// <summary>
 /// The buffer for a JSON answer, or for the next events of a stream. Escaping can make a value six times as long, and one request can ask

@@ -1,6 +1,7 @@
+using Keva.Node.Gateway;
 using Microsoft.Extensions.Primitives;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http.Answers;
 
 /// <summary>The names of Keva's own response headers, and header values that never change.</summary>
 internal static class KevaHeaders

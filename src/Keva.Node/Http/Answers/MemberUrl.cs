@@ -1,7 +1,8 @@
+using Keva.Node.Base.Network;
 using Keva.Node.Gateway;
 using Keva.Node.Security.Tls;
 
-namespace Keva.Node.Fronts.Http.Answers;
+namespace Keva.Node.Http.Answers;
 
 /// <summary>
 /// The URL at which users reach a member. While a cluster is migrating to TLS, its members do not all accept the same schemes.

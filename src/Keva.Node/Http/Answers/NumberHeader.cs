@@ -1,7 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Primitives;
 
-namespace Keva.Node.Fronts.Http.Answers;
+namespace Keva.Node.Http.Answers;
 
 /// <summary>
 /// Writes a number as a header value. Caches the last formatted number, because successive requests on a connection often get the same

@@ -1,8 +1,8 @@
 using System.Globalization;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Server;
 
-namespace Keva.Node.Fronts.Http.Answers;
+namespace Keva.Node.Http.Answers;
 
 /// <summary>Adds the headers that every answer to a read has.</summary>
 internal static class ReadHeaders

@@ -3,9 +3,9 @@ using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Server;
 
-namespace Keva.Node.Fronts.Http.Answers;
+namespace Keva.Node.Http.Answers;
 
 /// <summary>A body of server-sent events (HTML Living Standard). Sending the first event starts the response.</summary>
 /// <remarks>

@@ -1,9 +1,9 @@
 using System.Net;
 using Keva.Node.Base.Network;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Server;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
-namespace Keva.Node.Fronts.Http.Connections;
+namespace Keva.Node.Http.Connections;
 
 /// <summary>Tells Kestrel the addresses for which a host and a port stand.</summary>
 internal static class EndPoints

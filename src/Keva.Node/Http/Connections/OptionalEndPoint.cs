@@ -1,7 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 
-namespace Keva.Node.Fronts.Http.Connections;
+namespace Keva.Node.Http.Connections;
 
 /// <summary>An address that the server does without if it cannot be bound, for example because another program has it.</summary>
 internal sealed class OptionalEndPoint(IPAddress address, int port) : IPEndPoint(address, port)

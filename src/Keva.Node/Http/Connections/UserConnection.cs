@@ -1,11 +1,11 @@
 using System.IO.Pipelines;
 using System.Net;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Usage;
+using Keva.Node.Memory.Usage;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Keva.Node.Fronts.Http.Connections;
+namespace Keva.Node.Http.Connections;
 
 /// <summary>Where a connection lies, compared with the limit.</summary>
 internal enum ConnectionPlace

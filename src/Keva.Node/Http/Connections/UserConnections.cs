@@ -2,14 +2,14 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Keva.Node.Base.Network;
-using Keva.Node.Fronts.Http.Answers;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Platform.Usage;
+using Keva.Node.Http.Answers;
+using Keva.Node.Memory.Usage;
+using Keva.Node.Telemetry.Measuring;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Fronts.Http.Connections;
+namespace Keva.Node.Http.Connections;
 
 /// <summary>
 /// Accepts connections from users up to a limit and a reserve (see <see cref="UserConnection"/>), and closes all further connections at

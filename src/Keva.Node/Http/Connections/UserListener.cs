@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
-namespace Keva.Node.Fronts.Http.Connections;
+namespace Keva.Node.Http.Connections;
 
 /// <summary>Listens for users on one address.</summary>
 /// <param name="socket">The listening socket.</param>

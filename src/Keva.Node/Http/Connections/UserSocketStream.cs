@@ -5,7 +5,7 @@ using System.Runtime.CompilerServices;
 using Keva.Node.Base;
 using Keva.Node.Base.Network;
 
-namespace Keva.Node.Fronts.Http.Connections;
+namespace Keva.Node.Http.Connections;
 
 /// <summary>
 /// Wraps a user's connection in a stream for TLS to run on. Incoming data comes from Kestrel's socket transport, which reads ahead and so

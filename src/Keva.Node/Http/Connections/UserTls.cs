@@ -4,15 +4,13 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Keva.Node.Base.Network;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Platform.Security;
-using Keva.Node.Remoting;
-using Keva.Node.Security.Tls;
+using Keva.Node.Http.Answers;
+using Keva.Node.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Keva.Node.Fronts.Http.Connections;
+namespace Keva.Node.Http.Connections;
 
 /// <summary>A feature of a connection whose client has shown a certificate. The connection ends if the authority is removed.</summary>
 internal sealed record ClientAuthority(CancellationToken Removed);

@@ -1,4 +1,4 @@
-namespace Keva.Node.Fronts.Http.Dashboard;
+namespace Keva.Node.Http.Dashboard;
 
 /// <summary>
 /// Captures the node's state in a <see cref="DashboardSample"/> every second, and shares this sample between all viewers of the

@@ -1,10 +1,11 @@
 using System.Security.Cryptography;
-using Keva.Node.Fronts.Http.Requests;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 
-namespace Keva.Node.Fronts.Http.Dashboard;
+namespace Keva.Node.Http.Dashboard;
 
 /// <summary>A file of the dashboard, embedded in this program. Browsers keep a copy, and ask each time whether it is still valid.</summary>
 internal sealed class DashboardFile

@@ -1,13 +1,13 @@
 using System.Text.Json;
 using Keva.Api;
 using Keva.Journal;
-using Keva.Node.Fronts.Http.Routes.Cluster;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Events;
 using Keva.Node.Health;
-using Keva.Node.Platform.Telemetry.Measuring;
+using Keva.Node.Http.Routes.Cluster;
+using Keva.Node.Telemetry.Measuring;
 
-namespace Keva.Node.Fronts.Http.Dashboard;
+namespace Keva.Node.Http.Dashboard;
 
 /// <summary>
 /// Writes a <see cref="DashboardSample"/> in the format that the dashboard's page reads. Sizes are in bytes, times in milliseconds.

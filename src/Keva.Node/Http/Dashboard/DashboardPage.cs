@@ -1,12 +1,10 @@
 using System.Net;
 using System.Text;
-using Keva.Node.Access;
-using Keva.Node.Fronts.Http.Server;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 
-namespace Keva.Node.Fronts.Http.Dashboard;
+namespace Keva.Node.Http.Dashboard;
 
 /// <summary>
 /// The page of the dashboard, and its files. The page may load only these files, run only these scripts, and connect only to members of the

@@ -1,11 +1,8 @@
-using Keva.Node.Access;
 using Keva.Node.Contracts;
-using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Events;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Server;
 
-namespace Keva.Node.Fronts.Http.Dashboard;
+namespace Keva.Node.Http.Dashboard;
 
 /// <summary>The routes that only the dashboard's page uses. A node answers them even if the cluster has no leader.</summary>
 internal static class DashboardRoutes

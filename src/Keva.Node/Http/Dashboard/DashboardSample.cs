@@ -1,11 +1,11 @@
 using Keva.Api;
 using Keva.Journal;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Telemetry.Measuring;
-using Keva.Node.State;
+using Keva.Node.Telemetry.Measuring;
 using Keva.Node.Telemetry.Warnings;
 
-namespace Keva.Node.Fronts.Http.Dashboard;
+namespace Keva.Node.Http.Dashboard;
 
 /// <summary>The state of one node at one moment, for the dashboard. A property is null if the node does not know its value.</summary>
 /// <param name="At">The time of the sample, by the node's wall clock.</param>

@@ -1,4 +1,4 @@
-namespace Keva.Node.Fronts.Http.Dashboard;
+namespace Keva.Node.Http.Dashboard;
 
 /// <summary>
 /// Captures the node's state periodically. The session begins when the first viewer opens the dashboard, and ends when the last viewer

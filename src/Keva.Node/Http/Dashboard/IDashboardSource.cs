@@ -1,4 +1,4 @@
-namespace Keva.Node.Fronts.Http.Dashboard;
+namespace Keva.Node.Http.Dashboard;
 
 /// <summary>
 /// Captures a node's state as a <see cref="DashboardSample"/>. Until disposed, it also counts the requests that the node serves between

@@ -2,12 +2,13 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text;
 using Keva.Node.Contracts;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Service.Access;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
+using Keva.Node.Services.Access;
 
-namespace Keva.Node.Fronts.Http.Dashboard;
+namespace Keva.Node.Http.Dashboard;
 
 /// <summary>Serves <c>GET /v1/dashboard/keys</c>: a page of keys from this node's own copy of the store.</summary>
 /// <param name="list">Reads a page without consensus, so that the dashboard shows keys even if the cluster has no leader.</param>

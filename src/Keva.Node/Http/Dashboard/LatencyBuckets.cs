@@ -1,4 +1,4 @@
-namespace Keva.Node.Fronts.Http.Dashboard;
+namespace Keva.Node.Http.Dashboard;
 
 /// <summary>
 /// Counts latencies in buckets. There are four buckets for each power of two, so a quantile computed from them is at most 25% too high.

@@ -1,8 +1,9 @@
+using Keva.Node.Base;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Hosting;
-using Keva.Node.Platform.Telemetry;
+using Keva.Node.Telemetry;
 
-namespace Keva.Node.Fronts.Http.Dashboard;
+namespace Keva.Node.Http.Dashboard;
 
 /// <summary>
 /// Builds each <see cref="DashboardSample"/> from the statistics that the node's actors publish. It never has to wait for an actor.

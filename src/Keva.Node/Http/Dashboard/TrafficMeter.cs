@@ -1,6 +1,6 @@
-using Keva.Node.Gateway.Http;
+using Keva.Node.Telemetry.Measuring;
 
-namespace Keva.Node.Fronts.Http.Dashboard;
+namespace Keva.Node.Http.Dashboard;
 
 /// <summary>Counts the requests for keys, sessions and locks by their latency, until it is disposed.</summary>
 internal sealed class TrafficMeter : IDisposable

@@ -1,12 +1,12 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Server;
 using Keva.Raft;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Requests;
+namespace Keva.Node.Http.Requests;
 
 /// <summary>Either a whole body, or the error that says why the body was refused. Exactly one of the two is null.</summary>
 internal readonly record struct BodyOutcome(byte[]? Bytes, KevaFailure? Failure)

@@ -1,8 +1,7 @@
 using Keva.Node.Configuration.Hocon;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
 
-namespace Keva.Node.Fronts.Http.Requests;
+namespace Keva.Node.Http.Requests;
 
 /// <summary>Parses durations in requests, such as <c>30s</c>. Refuses numbers without a unit, because their meaning is unclear.</summary>
 internal static class DurationParser

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Primitives;
 
-namespace Keva.Node.Fronts.Http.Requests;
+namespace Keva.Node.Http.Requests;
 
 /// <summary>
 /// Compares entity tags. The tag of a key is the revision of its last change, in quotes. The tag of a dashboard file consists of

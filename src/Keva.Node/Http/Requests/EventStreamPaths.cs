@@ -1,4 +1,4 @@
-namespace Keva.Node.Fronts.Http.Requests;
+namespace Keva.Node.Http.Requests;
 
 /// <summary>The routes that answer with server-sent events.</summary>
 internal static class EventStreamPaths

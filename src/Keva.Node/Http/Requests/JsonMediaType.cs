@@ -1,8 +1,8 @@
-using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway;
+using Keva.Node.Http.Server;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Requests;
+namespace Keva.Node.Http.Requests;
 
 /// <summary>Checks the <c>Content-Type</c> of a request.</summary>
 internal static class JsonMediaType

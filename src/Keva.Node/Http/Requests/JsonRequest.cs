@@ -2,10 +2,10 @@ using System.Text.Json;
 using System.Text.Unicode;
 using Keva.Node.Base.Text;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Server;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Requests;
+namespace Keva.Node.Http.Requests;
 
 /// <summary>Which bodies a route takes.</summary>
 internal sealed record JsonBodyRules(int MaxBytes)

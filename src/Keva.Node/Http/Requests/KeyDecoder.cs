@@ -2,10 +2,11 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Unicode;
-using Keva.Node.Service.Keys;
+using Keva.Node.Gateway;
+using Keva.Node.Services.Keys;
 using Keva.Store;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http.Requests;
 
 /// <summary>
 /// Converts the part of a URL that names a key into the key's bytes. Decodes percent-encoding exactly once, and rejects invalid input.

@@ -1,8 +1,7 @@
 using System.Text;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
 
-namespace Keva.Node.Fronts.Http.Requests;
+namespace Keva.Node.Http.Requests;
 
 /// <summary>
 /// In a query, a <c>+</c> is a space. But a person who types <c>prefix=c++/</c> means plus signs, and a write must not guess. So a write

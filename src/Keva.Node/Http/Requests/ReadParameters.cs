@@ -1,8 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using Keva.Node.Base.Text;
-using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Gateway;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http.Requests;
 
 /// <summary>Reads the query of a URL. If a parameter is unknown, the error names it: a misspelt parameter must not be ignored.</summary>
 internal static class ReadParameters

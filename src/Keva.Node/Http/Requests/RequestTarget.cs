@@ -1,4 +1,4 @@
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http.Requests;
 
 /// <summary>
 /// The request target as the client sent it (RFC 9112 §3.2), split into path and query. It is not decoded, because <c>%2F</c> and <c>/</c>

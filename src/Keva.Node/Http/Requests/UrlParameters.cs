@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Keva.Node.Base.Text;
 using Keva.Node.Gateway;
 
-namespace Keva.Node.Fronts.Http.Requests;
+namespace Keva.Node.Http.Requests;
 
 /// <summary>The parameters in the query of a URL, percent-decoded. <see cref="PlusParameter"/> has replaced each <c>+</c>.</summary>
 internal sealed class UrlParameters

@@ -1,8 +1,8 @@
-using Keva.Node.Fronts.Http.Routes.Keys;
 using Keva.Node.Gateway;
+using Keva.Node.Http.Routes.Keys;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Requests;
+namespace Keva.Node.Http.Requests;
 
 /// <summary>
 /// Refuses writes with an unsupported header that would change the meaning of the write. If Keva ignored such a header, it could skip a

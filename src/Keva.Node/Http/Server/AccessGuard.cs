@@ -1,13 +1,13 @@
 using Keva.Api;
-using Keva.Node.Access;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Platform.Security;
-using Keva.Node.Service;
-using Keva.Node.Service.Access;
+using Keva.Node.Http.Requests;
+using Keva.Node.Security;
+using Keva.Node.Services;
+using Keva.Node.Services.Access;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Fronts.Http.Server;
+namespace Keva.Node.Http.Server;
 
 /// <summary>
 /// Admits or refuses each request based on its token and the route's <see cref="RouteAccess"/>. An admitted request gets the

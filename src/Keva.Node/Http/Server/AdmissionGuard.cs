@@ -1,9 +1,8 @@
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Service.Access;
+using Keva.Node.Services.Access;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Server;
+namespace Keva.Node.Http.Server;
 
 /// <summary>
 /// Applies <see cref="ClientAdmission"/> to every request except the probes of health. A connection is checked once for each host that it

@@ -1,6 +1,6 @@
 using Keva.Raft;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http.Server;
 
 /// <summary>Limits the bytes that all requests together hold in memory. Thread-safe.</summary>
 internal sealed class ByteQuota(long limit)

@@ -1,9 +1,9 @@
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Answers;
 using Keva.Node.Recovery.Repairs;
 
-namespace Keva.Node.Fronts.Http.Server;
+namespace Keva.Node.Http.Server;
 
 /// <summary>
 /// Refuses a request that is meant for another cluster. This check runs before the check of the token. Otherwise the client would

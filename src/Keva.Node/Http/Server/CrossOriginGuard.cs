@@ -2,7 +2,7 @@ using System.Net;
 using Keva.Node.Gateway;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Server;
+namespace Keva.Node.Http.Server;
 
 /// <summary>
 /// Refuses writes that a browser sends for a page of another site. Browsers send some of these requests without a CORS preflight. A page

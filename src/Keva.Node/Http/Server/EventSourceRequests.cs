@@ -1,8 +1,8 @@
-using Keva.Node.Fronts.Http.Requests;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Server;
+namespace Keva.Node.Http.Server;
 
 /// <summary>Recognizes a browser's <c>EventSource</c> (HTML Living Standard §9.2), which can set no header of its own.</summary>
 internal static class EventSourceRequests

@@ -5,16 +5,18 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Keva.Node.Base.Network;
+using Keva.Node.Base.Tracing;
 using Keva.Node.Contracts;
-using Keva.Node.Fronts.Http.Answers;
-using Keva.Node.Fronts.Http.Connections;
-using Keva.Node.Fronts.Http.Requests;
-using Keva.Node.Fronts.Http.Server;
-using Keva.Node.Platform.Security;
-using Keva.Node.Platform.Usage;
-using Keva.Node.Service;
-using Keva.Node.Service.Usage;
-using Keva.Node.Telemetry.Tracing;
+using Keva.Node.Dispatch;
+using Keva.Node.Gateway;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Connections;
+using Keva.Node.Http.Requests;
+using Keva.Node.Memory.Usage;
+using Keva.Node.Security;
+using Keva.Node.Services;
+using Keva.Node.Services.Usage;
+using Keva.Node.Telemetry.Measuring;
 using Keva.Raft;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
@@ -23,7 +25,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.Primitives;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http.Server;
 
 /// <summary>
 /// A request and its response. This class uses Kestrel's feature interfaces directly. The object lives as long as the connection, and is

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Fronts.Http.Server;
+namespace Keva.Node.Http.Server;
 
 /// <summary>The log lines of the HTTP gateway, events 3000 to 3099.</summary>
 internal static partial class HttpLog

@@ -1,6 +1,7 @@
-using Keva.Node.Access;
+using Keva.Node.Gateway;
+using Keva.Node.Http.Answers;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http.Server;
 
 /// <summary>
 /// A path, and a handler for each of its methods. If the path ends with a name in braces, the route serves all paths that begin with the

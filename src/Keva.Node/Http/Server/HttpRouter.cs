@@ -1,16 +1,15 @@
 using System.Collections.Frozen;
 using System.Text.Json;
-using Keva.Node.Access;
-using Keva.Node.Fronts.Http.Dashboard;
-using Keva.Node.Fronts.Http.Requests;
-using Keva.Node.Fronts.Http.Routes.Cluster;
-using Keva.Node.Fronts.Http.Routes.Keys;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Service;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Dashboard;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Routes.Cluster;
+using Keva.Node.Http.Routes.Keys;
+using Keva.Node.Services;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Fronts.Http.Server;
+namespace Keva.Node.Http.Server;
 
 /// <summary>Finds the handler for the raw path of a request. The router tries the route for single keys first.</summary>
 internal sealed class HttpRouter

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using Keva.Node.Configuration;
+using Keva.Node.Base.Network;
 using Keva.Node.Configuration.Layers;
 
-namespace Keva.Node.Gateway;
+namespace Keva.Node.Http.Server;
 
 /// <summary><c>http</c>: the HTTP interface for users.</summary>
 internal sealed record HttpSettings

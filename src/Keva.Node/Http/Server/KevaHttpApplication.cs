@@ -1,18 +1,18 @@
 using Akka.Actor;
 using Keva.Node.Dispatch;
-using Keva.Node.Fronts.Http.Answers;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Platform.Usage;
-using Keva.Node.Service.Usage;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Memory.Usage;
+using Keva.Node.Services.Usage;
+using Keva.Node.Telemetry.Measuring;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Abstractions;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Fronts.Http.Server;
+namespace Keva.Node.Http.Server;
 
 /// <summary>Kestrel calls this class directly for each request, without any middleware.</summary>
 internal sealed class KevaHttpApplication(

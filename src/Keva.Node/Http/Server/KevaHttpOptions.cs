@@ -1,6 +1,7 @@
-using Keva.Node.Platform.Security;
+using Keva.Node.Gateway;
+using Keva.Node.Security;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http.Server;
 
 /// <summary>The address of a <see cref="KevaHttpServer"/>, and its limits.</summary>
 internal sealed record KevaHttpOptions

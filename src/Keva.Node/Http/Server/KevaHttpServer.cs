@@ -1,17 +1,18 @@
 using System.Net.Sockets;
 using Keva.Node.Base.Network;
-using Keva.Node.Fronts.Http.Answers;
-using Keva.Node.Fronts.Http.Connections;
-using Keva.Node.Fronts.Http.Server;
-using Keva.Node.Platform.Usage;
-using Keva.Node.Service;
-using Keva.Node.Service.Locks;
+using Keva.Node.Dispatch;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Connections;
+using Keva.Node.Memory.Usage;
+using Keva.Node.Services;
+using Keva.Node.Services.Locks;
+using Keva.Node.Telemetry.Measuring;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http.Server;
 
 /// <summary>
 /// The HTTP interface of a node. Runs Kestrel alone, without a host, middleware or dependency injection. The configuration of an

@@ -1,10 +1,10 @@
-using Keva.Node.Fronts.Http.Requests;
-using Keva.Node.Fronts.Http.Routes.Cluster;
-using Keva.Node.Fronts.Http.Routes.Keys;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Routes.Cluster;
+using Keva.Node.Http.Routes.Keys;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Server;
+namespace Keva.Node.Http.Server;
 
 /// <summary>
 /// Cross-origin resource sharing (Fetch standard §3.3) between members. A dashboard that was loaded from one member may send requests to

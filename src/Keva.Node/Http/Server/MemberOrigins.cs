@@ -1,10 +1,10 @@
-using Keva.Node.Configuration;
+using Keva.Node.Base.Network;
 using Keva.Node.Contracts;
-using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Gateway;
+using Keva.Node.Http.Answers;
 using Keva.Node.Security.Tls;
 
-namespace Keva.Node.Fronts.Http.Server;
+namespace Keva.Node.Http.Server;
 
 /// <summary>
 /// The HTTP addresses of the members, as origins (RFC 6454). The dashboards of the cluster's nodes come from these origins. If the member

@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using Keva.Node.Telemetry.Tracing;
+using Keva.Node.Base.Tracing;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Server;
+namespace Keva.Node.Http.Server;
 
 /// <summary>Creates the span of a request. Its parent comes from the client's <c>traceparent</c> header (W3C Trace Context).</summary>
 internal static class RequestTrace

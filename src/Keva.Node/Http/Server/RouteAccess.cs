@@ -1,4 +1,4 @@
-namespace Keva.Node.Access;
+namespace Keva.Node.Http.Server;
 
 /// <summary>Who may use a route if the cluster uses tokens.</summary>
 internal enum RouteAccess

@@ -1,7 +1,7 @@
 using Keva.Journal;
 using Keva.Journal.Directories;
 
-namespace Keva.Node.Platform.Journaling.Sql;
+namespace Keva.Node.Journaling.Sql;
 
 /// <summary>Translates a database exception into a <see cref="StorageProblem"/>.</summary>
 internal static class DatabaseProblem

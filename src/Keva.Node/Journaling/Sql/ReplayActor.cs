@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Persistence;
 
-namespace Keva.Node.Platform.Journaling.Sql;
+namespace Keva.Node.Journaling.Sql;
 
 /// <summary>
 /// Asks a journal for events, collects all of them and sends them to its parent. Each attempt to replay uses a new instance of this actor,

@@ -9,10 +9,8 @@ using Keva.Journal.Storage;
 using Keva.Node.Configuration.Hocon;
 using Keva.Node.Dispatch;
 using Keva.Node.Hosting;
-using Keva.Node.Journaling;
-using Keva.Node.Journaling.Sql;
 
-namespace Keva.Node.Platform.Journaling.Sql;
+namespace Keva.Node.Journaling.Sql;
 
 /// <summary>
 /// Stores the log in a database, with Akka.Persistence.Sql. Only applications that store the log this way reference that package and its

@@ -3,12 +3,10 @@ using Akka.Persistence;
 using Keva.Journal;
 using Keva.Journal.Events;
 using Keva.Journal.Storage;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
-using Keva.Node.Journaling;
-using Keva.Node.Journaling.Sql;
 
-namespace Keva.Node.Platform.Journaling.Sql;
+namespace Keva.Node.Journaling.Sql;
 
 /// <summary>
 /// Wraps a journal of Akka.Persistence and adds the guarantees that consensus needs (see <see cref="JournalPlugin"/>). It passes on one

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Persistence;
 using Keva.Journal.Events;
 
-namespace Keva.Node.Platform.Journaling.Sql;
+namespace Keva.Node.Journaling.Sql;
 
 /// <summary>One request to the database. The database gets one request at a time.</summary>
 internal closed record SqlStep

@@ -1,7 +1,7 @@
 using Akka.Configuration;
-using Keva.Node.Platform.Remoting.Associations;
+using Keva.Node.Transport.Associations;
 
-namespace Keva.Node.Platform.Clustering;
+namespace Keva.Node.Membership.Clustering;
 
 /// <summary>
 /// The settings of Akka.Cluster. With these settings, Akka does not decide which node founds the Akka cluster or which nodes are down.

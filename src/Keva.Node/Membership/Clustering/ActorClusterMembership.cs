@@ -1,9 +1,12 @@
 using Keva.Node.Clustering;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Raft;
 using Keva.Raft.Membership;
+using Keva.Serf;
 using GossipStatus = Keva.Serf.MemberStatus;
 
-namespace Keva.Node.Platform.Clustering;
+namespace Keva.Node.Membership.Clustering;
 
 /// <summary>
 /// Makes this node found or join the Akka cluster. Raft's log names the founder. The founder is not just a node but one run of that node:

@@ -1,13 +1,15 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Keva.Node.Clustering;
+using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
-using Keva.Node.Platform.Remoting.Associations;
+using Keva.Node.Transport.Associations;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Member = Akka.Cluster.Member;
+using ClusterEvent = Akka.Cluster.ClusterEvent;
 
-namespace Keva.Node.Platform.Clustering;
+namespace Keva.Node.Membership.Clustering;
 
 /// <summary>The Akka.Cluster extension of an actor system.</summary>
 internal sealed class AkkaCluster : IActorCluster

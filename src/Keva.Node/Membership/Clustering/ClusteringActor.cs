@@ -1,7 +1,8 @@
 using Akka.Actor;
-using Keva.Node.Platform.Clustering;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 
-namespace Keva.Node.Clustering;
+namespace Keva.Node.Membership.Clustering;
 
 /// <summary>
 /// Runs the node's <see cref="ActorClusterMembership"/> and passes it the current time. Serving keys never waits for this actor.

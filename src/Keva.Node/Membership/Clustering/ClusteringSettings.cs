@@ -1,7 +1,7 @@
 using Keva.Node.Configuration.Layers;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Clustering;
+namespace Keva.Node.Membership.Clustering;
 
 /// <summary>The settings in the section <c>cluster</c>, except the cluster's name.</summary>
 internal sealed record ClusteringSettings

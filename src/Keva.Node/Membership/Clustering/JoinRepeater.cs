@@ -4,7 +4,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Util;
 
-namespace Keva.Node.Platform.Clustering;
+namespace Keva.Node.Membership.Clustering;
 
 /// <summary>
 /// Repeats this node's request to join at the other members, until the Akka cluster has marked this node as up. Akka asks only one member,

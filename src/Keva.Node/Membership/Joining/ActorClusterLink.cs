@@ -1,10 +1,9 @@
 using Akka.Actor;
-using Keva.Node.Clustering;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts.Messages;
 using Keva.Raft;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Platform.Bootstrap;
+namespace Keva.Node.Membership.Joining;
 
 /// <summary>
 /// Passes information between the actor that manages Akka.Cluster and the rest of the node. That actor needs the state of the log, the

@@ -1,11 +1,11 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
 using Keva.Raft.Membership;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Membership;
+namespace Keva.Node.Membership.Joining;
 
 /// <summary>A new cluster and its first Raft configuration.</summary>
 internal sealed record FormedCluster(ClusterId Cluster, ClusterConfiguration Configuration);

@@ -1,12 +1,10 @@
 using Keva.Node.Base.Text;
 using Keva.Node.Contracts;
-using Keva.Node.Gossip;
-using Keva.Node.Placement.Replicas;
-using Keva.Node.Remoting;
-using Keva.Store.Rounds;
+using Keva.Node.Contracts.Messages;
+using Keva.Serf;
 using GossipStatus = Keva.Serf.MemberStatus;
 
-namespace Keva.Node.Membership;
+namespace Keva.Node.Membership.Joining;
 
 /// <summary>
 /// Finds the cluster for a node that was started with <c>--join</c>, by reading the gossip tags of other nodes. If no node belongs to a

@@ -1,13 +1,12 @@
-using Keva.Node.Consensus;
-using Keva.Node.Gossip;
-using Keva.Node.Membership;
-using Keva.Node.Platform.Remoting;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Transport;
 using Keva.Raft;
 using Keva.Raft.Membership;
+using Keva.Serf;
 using GossipStatus = Keva.Serf.MemberStatus;
 
-namespace Keva.Node.Platform.Bootstrap;
+namespace Keva.Node.Membership.Joining;
 
 /// <summary>
 /// Chooses the cluster for a node that belongs to no cluster yet. Either the node's configuration file lists the founders (the first

@@ -1,8 +1,8 @@
 using Akka.Actor;
-using Keva.Node.Hosting;
-using Keva.Node.Membership;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 
-namespace Keva.Node.Platform.Bootstrap;
+namespace Keva.Node.Membership.Joining;
 
 /// <summary>
 /// Starts consensus once the node is part of a cluster. A leader's lease assumes that this node votes for no other candidate for one

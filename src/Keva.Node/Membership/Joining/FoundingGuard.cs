@@ -1,6 +1,6 @@
-using Keva.Node.Membership;
+using Keva.Node.Contracts.Messages;
 
-namespace Keva.Node.Platform.Bootstrap;
+namespace Keva.Node.Membership.Joining;
 
 /// <summary>
 /// Decides whether a node without data may found a cluster. An empty directory does not show whether the node is new, or has lost its

@@ -1,11 +1,9 @@
 using Keva.Journal.Directories;
 using Keva.Node.Contracts;
-using Keva.Node.Membership;
-using Keva.Node.Remoting;
 using Keva.Raft.Membership;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Platform.Bootstrap;
+namespace Keva.Node.Membership.Joining;
 
 /// <summary>Builds the handshake that a node sends to its peers.</summary>
 internal static class GreetingFactory

@@ -1,7 +1,7 @@
 using Keva.Journal.Directories;
-using Keva.Node.Hosting;
+using Keva.Node.Contracts;
 
-namespace Keva.Node.Platform.Bootstrap;
+namespace Keva.Node.Membership.Joining;
 
 /// <summary>Stores the node's identity in the working directory. The writes run on the thread pool, one after the other.</summary>
 internal sealed class IdentityFile(WorkingDirectory directory) : IIdentityStore

@@ -1,6 +1,6 @@
-using Keva.Node.Hosting;
+using Keva.Node.Contracts.Messages;
 
-namespace Keva.Node.Platform.Bootstrap;
+namespace Keva.Node.Membership.Joining;
 
 /// <summary>From the membership actor to itself: a part of the node's identity is on disk now, or could not be written.</summary>
 /// <param name="Problem">Why it could not be written; null if it is on disk.</param>

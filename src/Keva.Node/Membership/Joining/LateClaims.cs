@@ -1,10 +1,10 @@
 using Akka.Actor;
 using Keva.Journal.Directories;
 using Keva.Node.Contracts;
-using Keva.Node.Membership;
+using Keva.Node.Contracts.Messages;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Platform.Bootstrap;
+namespace Keva.Node.Membership.Joining;
 
 /// <summary>
 /// Handles the claims that reach a node after it has entered a cluster. If the members of its former cluster were down or cut off while

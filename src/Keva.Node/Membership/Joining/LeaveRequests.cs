@@ -1,13 +1,11 @@
 using Akka.Actor;
 using Keva.Node.Base;
-using Keva.Node.Consensus;
-using Keva.Node.Gossip;
-using Keva.Node.Membership;
+using Keva.Node.Contracts.Messages;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Platform.Bootstrap;
+namespace Keva.Node.Membership.Joining;
 
 /// <summary>
 /// Handles requests for this node to leave its cluster. The node leaves the Raft configuration first, and then the gossip pool. All

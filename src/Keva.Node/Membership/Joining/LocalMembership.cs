@@ -1,7 +1,7 @@
 using Keva.Raft;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Platform.Bootstrap;
+namespace Keva.Node.Membership.Joining;
 
 /// <summary>
 /// Knows whether this node is a member of its cluster. It is not enough that a configuration in the node's own log contains the node: an

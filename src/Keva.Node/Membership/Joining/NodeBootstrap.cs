@@ -2,15 +2,12 @@ using Akka.Actor;
 using Keva.Journal.Directories;
 using Keva.Node.Base;
 using Keva.Node.Base.Text;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gossip;
-using Keva.Node.Hosting;
-using Keva.Node.Membership;
-using Keva.Node.Platform.Gossip;
-using Keva.Node.Remoting;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Platform.Bootstrap;
+namespace Keva.Node.Membership.Joining;
 
 /// <summary>
 /// Forms or joins a cluster if this node does not belong to one yet. <see cref="ClusterSelection"/> chooses the cluster; this class

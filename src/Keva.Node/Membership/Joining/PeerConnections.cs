@@ -1,14 +1,12 @@
 using Akka.Actor;
 using Keva.Node.Base;
-using Keva.Node.Consensus;
-using Keva.Node.Gossip;
-using Keva.Node.Membership;
-using Keva.Node.Platform.Remoting;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Transport;
 using Keva.Raft;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Platform.Bootstrap;
+namespace Keva.Node.Membership.Joining;
 
 /// <summary>
 /// Connects this node to the nodes that it must reach. While the node belongs to no cluster, these are the other founders. Later, they are

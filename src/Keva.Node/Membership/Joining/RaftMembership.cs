@@ -1,11 +1,10 @@
 using Akka.Actor;
 using Keva.Node.Base;
-using Keva.Node.Consensus;
-using Keva.Node.Membership;
+using Keva.Node.Contracts.Messages;
 using Keva.Raft;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Platform.Bootstrap;
+namespace Keva.Node.Membership.Joining;
 
 /// <summary>
 /// Tracks the members in Raft's log. This class reports changes to operators, stores on disk whether this node is a member, and stops the

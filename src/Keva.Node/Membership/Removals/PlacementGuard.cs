@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Keva.Node.Gateway;
-using Keva.Node.Group.Membership;
+using Keva.Node.Contracts;
+using Keva.Node.Group.Consensus;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Raft;
@@ -11,7 +11,7 @@ using Keva.Store.Commands;
 using Keva.Store.Layouts;
 using Keva.Store.Spaces;
 
-namespace Keva.Node.Placement.Removals;
+namespace Keva.Node.Membership.Removals;
 
 /// <inheritdoc cref="IPlacementGuard"/>
 /// <param name="directory">Its table includes every entry that the consensus knows to be applied.</param>

@@ -6,10 +6,10 @@ using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Raft;
 using Keva.Raft.Messages;
-using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Placement.Removals;
+namespace Keva.Node.Membership.Removals;
 
 /// <summary>What a <see cref="Removal"/> does next.</summary>
 internal closed record RemovalStep

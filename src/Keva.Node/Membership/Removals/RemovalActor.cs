@@ -1,11 +1,11 @@
 using Akka.Actor;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
-using Keva.Node.Membership;
 using Keva.Node.Routing;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Placement.Removals;
+namespace Keva.Node.Membership.Removals;
 
 /// <summary>The parts of a node that a removal needs.</summary>
 /// <param name="Views">The main Raft group, as this node sees it.</param>

@@ -1,6 +1,6 @@
 using Keva.Node.Gateway;
 
-namespace Keva.Node.Placement.Removals;
+namespace Keva.Node.Membership.Removals;
 
 /// <summary>An operator's request to remove a member from the cluster. The answer is a <see cref="RemovalEnded"/>.</summary>
 /// <param name="Name">The member's name; null if this node leaves.</param>

@@ -4,9 +4,9 @@ using Keva.Node.Configuration;
 using Keva.Node.Gateway;
 using Keva.Node.Telemetry.Warnings;
 using Keva.Raft.Messages;
-using Keva.Store;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Placement.Removals;
+namespace Keva.Node.Membership.Removals;
 
 /// <summary>Compares the members with the wanted number.</summary>
 internal sealed class Scaling(ClusterView view, NumberedNames names, int wanted)

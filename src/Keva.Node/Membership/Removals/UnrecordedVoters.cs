@@ -2,9 +2,9 @@ using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
-using Keva.Store;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Placement.Removals;
+namespace Keva.Node.Membership.Removals;
 
 /// <summary>
 /// The rule for a space whose <see cref="PossibleVoters"/> are not recorded, as after a recovery. It guesses the voters from the

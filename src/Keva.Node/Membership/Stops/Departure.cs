@@ -1,10 +1,11 @@
 using Akka.Actor;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Removals;
+using Keva.Node.Membership.Removals;
 
-namespace Keva.Node.Placement.Stops;
+namespace Keva.Node.Membership.Stops;
 
 /// <summary>
 /// Lets a stopping node leave its cluster. The node takes the stop permit, moves its replicas away, and has itself removed. If it cannot,

@@ -2,7 +2,7 @@ using Keva.Node.Configuration;
 using Keva.Node.Gateway;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Placement.Stops;
+namespace Keva.Node.Membership.Stops;
 
 /// <summary>
 /// Finds out why a pod of a StatefulSet terminates. An update, a smaller number of pods and an uninstall all look the same to the pod,

@@ -1,4 +1,4 @@
-namespace Keva.Node.Placement.Stops;
+namespace Keva.Node.Membership.Stops;
 
 /// <summary>What a supervisor that asks for the stop permit wants to do.</summary>
 internal enum StopKind

@@ -3,16 +3,16 @@ using System.Text;
 using Akka.Actor;
 using Keva.Api;
 using Keva.Node.Configuration;
-using Keva.Node.Consensus;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Removals;
+using Keva.Node.Membership.Removals;
 using Keva.Node.Routing;
 using Keva.Raft.Messages;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Placement.Stops;
+namespace Keva.Node.Membership.Stops;
 
 /// <summary>
 /// Lets one member stop at a time. The permit is a record in group 0, which a node takes with a conditional write. So the leader grants it

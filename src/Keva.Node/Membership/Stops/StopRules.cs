@@ -3,7 +3,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Placement.Stops;
+namespace Keva.Node.Membership.Stops;
 
 /// <summary>The records about stops in group 0.</summary>
 /// <param name="Holder">The member that has the permit; null if none has.</param>

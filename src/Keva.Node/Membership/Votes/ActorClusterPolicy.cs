@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using Keva.Node.Clustering;
+using Keva.Node.Contracts;
 using Keva.Raft.Membership;
+using Keva.Serf;
 using GossipStatus = Keva.Serf.MemberStatus;
 
-namespace Keva.Node.Group.Membership;
+namespace Keva.Node.Membership.Votes;
 
 /// <summary>
 /// Decides what the leader writes to Raft's log about the Akka cluster. Such a log entry lists the runs that are down. (A run is the life

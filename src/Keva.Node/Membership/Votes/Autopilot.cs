@@ -1,13 +1,12 @@
-using Keva.Node.Clustering;
-using Keva.Node.Consensus;
-using Keva.Node.Gossip;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Group.Consensus;
-using Keva.Node.Membership;
+using Keva.Node.Group.Upgrades;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Group.Membership;
+namespace Keva.Node.Membership.Votes;
 
 /// <summary>
 /// Makes the leader's automatic changes to the Raft configuration, one change at a time. Membership changes come first, then the version of

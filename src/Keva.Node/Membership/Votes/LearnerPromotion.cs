@@ -1,7 +1,7 @@
 using Keva.Raft;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Group.Membership;
+namespace Keva.Node.Membership.Votes;
 
 /// <summary>
 /// Promotes learners that have caught up and have capacity for the data (dissertation §4.2.1), until the group has enough voters.

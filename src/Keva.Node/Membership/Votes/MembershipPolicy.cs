@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
-using Keva.Node.Gossip;
-using Keva.Node.Membership;
+using Keva.Node.Contracts.Messages;
 using Keva.Raft;
 using Keva.Raft.Membership;
+using Keva.Serf;
 using GossipStatus = Keva.Serf.MemberStatus;
 
-namespace Keva.Node.Group.Membership;
+namespace Keva.Node.Membership.Votes;
 
 /// <summary>What a leader knows when it decides who should be a member.</summary>
 /// <param name="Configuration">The configuration, committed and not joint.</param>

@@ -1,13 +1,12 @@
-using Keva.Node.Consensus;
-using Keva.Node.Gossip;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Group.Consensus;
-using Keva.Node.Membership;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;
+using Keva.Serf;
 using GossipStatus = Keva.Serf.MemberStatus;
 
-namespace Keva.Node.Group.Membership;
+namespace Keva.Node.Membership.Votes;
 
 /// <summary>
 /// Takes a replica out of its Raft group in two steps. First the node waits while the leader is about to give its vote to another member

@@ -1,8 +1,7 @@
-using Keva.Node.Membership;
 using Keva.Raft;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Group.Membership;
+namespace Keva.Node.Membership.Votes;
 
 /// <summary>
 /// Gives the votes of group 0 to the nodes that run. A ready learner takes the vote of a voter that stops or is silent, and that voter

@@ -1,6 +1,6 @@
 using Keva.Node.Base.Text;
 
-namespace Keva.Node.Platform.Usage;
+namespace Keva.Node.Memory.Usage;
 
 /// <summary>What all callers of a node share, each within a <see cref="SharedLimit"/>.</summary>
 internal enum Resource

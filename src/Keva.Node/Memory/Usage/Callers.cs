@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net;
 
-namespace Keva.Node.Platform.Usage;
+namespace Keva.Node.Memory.Usage;
 
 /// <summary>The callers of a node, and the limits that they share. Any thread may use this class.</summary>
 internal sealed class Callers

@@ -1,7 +1,7 @@
-using Keva.Node.State;
+using Keva.Node.Contracts.Statistics;
 using Keva.Store.Idempotency;
 
-namespace Keva.Node.Platform.Usage;
+namespace Keva.Node.Memory.Usage;
 
 /// <summary>How much of a shared limit is in use on this node.</summary>
 /// <param name="Name">The limit's name in metrics and in JSON.</param>

@@ -1,6 +1,6 @@
 using Keva.Raft;
 
-namespace Keva.Node.Platform.Usage;
+namespace Keva.Node.Memory.Usage;
 
 /// <summary>
 /// A limit for all callers together, with a reserve on top of it. The reserve is closed to the caller that holds most. So a single

@@ -1,4 +1,4 @@
-namespace Keva.Node.Placement.Repairs;
+namespace Keva.Node.Placement.Counters;
 
 /// <summary>
 /// Lets a counter jump past all numbers that a lost cluster may have given out after the last known one. The counter follows a clock that

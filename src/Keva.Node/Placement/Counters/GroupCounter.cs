@@ -3,7 +3,7 @@ using Keva.Node.Gateway;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Placement.Repairs;
+namespace Keva.Node.Placement.Counters;
 
 /// <summary>The record in group 0 that holds the last number of a Raft group.</summary>
 /// <param name="Last">The number.</param>

@@ -1,4 +1,4 @@
-namespace Keva.Node.Placement.Repairs;
+namespace Keva.Node.Placement.Counters;
 
 /// <summary>
 /// Decides at which revision a restored cluster continues. After the backup, the old cluster issued further revisions, which the backup

@@ -1,9 +1,11 @@
 using Akka.Hosting;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
+using Keva.Node.Group;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
-using Keva.Node.State;
 
 namespace Keva.Node.Placement.Moves;
 

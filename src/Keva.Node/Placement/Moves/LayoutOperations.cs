@@ -9,6 +9,7 @@ using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Moves;
 

@@ -2,8 +2,8 @@ using System.Text;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Replicas;
 using Keva.Raft.Membership;
-using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Moves;
 

@@ -1,8 +1,10 @@
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Placement.Counters;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Moves;
 

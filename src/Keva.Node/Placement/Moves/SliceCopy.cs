@@ -1,5 +1,6 @@
 using Keva.Node.Gateway;
 using Keva.Store;
+using Keva.Store.Idempotency;
 using Keva.Store.Layouts;
 
 namespace Keva.Node.Placement.Moves;

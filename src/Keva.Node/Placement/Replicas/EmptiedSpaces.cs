@@ -3,7 +3,7 @@ using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Routing;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Replicas;
 

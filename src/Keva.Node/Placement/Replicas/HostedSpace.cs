@@ -1,12 +1,11 @@
 using Akka.Actor;
-using Keva.Node.Gateway;
+using Keva.Node.Contracts;
 using Keva.Node.Health;
-using Keva.Node.Placement.Repairs;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
 using Keva.Raft.Driver;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Replicas;
 

@@ -1,14 +1,14 @@
 using System.Globalization;
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Group.Checkpoints;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
-using Keva.Node.State;
 using Keva.Raft;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Replicas;
 

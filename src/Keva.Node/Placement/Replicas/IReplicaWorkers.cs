@@ -1,9 +1,8 @@
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Contracts;
-using Keva.Node.Gateway;
 using Keva.Raft.Driver;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Replicas;
 

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Keva.Node.Routing;
 using Keva.Raft;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Replicas;
 

@@ -1,13 +1,14 @@
 using Akka.Actor;
 using Akka.Hosting;
 using Keva.Node.Base;
+using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
 using Keva.Raft.Messages;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Replicas;
 

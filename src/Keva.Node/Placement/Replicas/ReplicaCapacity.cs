@@ -1,7 +1,7 @@
 using Keva.Node.Gateway;
 using Keva.Node.Routing;
 using Keva.Raft;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Replicas;
 

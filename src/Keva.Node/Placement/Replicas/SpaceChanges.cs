@@ -1,11 +1,12 @@
 using System.Buffers.Binary;
 using System.Text;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Placement.Counters;
 using Keva.Node.Routing;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Replicas;
 

@@ -1,10 +1,9 @@
 using Keva.Journal.Checkpoints;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Repairs;
 using Keva.Node.Routing;
 using Keva.Raft;
 using Keva.Raft.Driver;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Replicas;
 

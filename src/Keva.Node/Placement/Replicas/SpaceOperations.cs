@@ -3,14 +3,14 @@ using Keva.Node.Base;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
-using Keva.Node.Placement.Backups;
+using Keva.Node.Membership.Removals;
+using Keva.Node.Placement.Counters;
 using Keva.Node.Placement.Moves;
-using Keva.Node.Placement.Removals;
-using Keva.Node.Placement.Repairs;
 using Keva.Node.Routing;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 using Keva.Store.Versions;
 
 namespace Keva.Node.Placement.Replicas;

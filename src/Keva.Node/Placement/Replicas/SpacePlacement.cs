@@ -4,7 +4,7 @@ using Keva.Node.Routing;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Replicas;
 

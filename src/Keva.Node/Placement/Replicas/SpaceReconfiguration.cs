@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Keva.Node.Routing;
 using Keva.Raft;
 using Keva.Raft.Membership;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Replicas;
 

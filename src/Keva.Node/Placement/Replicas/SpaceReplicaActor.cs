@@ -1,20 +1,16 @@
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Consensus;
-using Keva.Node.Dispatch;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
 using Keva.Node.Group;
 using Keva.Node.Group.Requests;
-using Keva.Node.Hosting;
-using Keva.Node.Journaling;
-using Keva.Node.Membership;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Placement.Repairs;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
 using Keva.Raft.Driver;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Replicas;
 

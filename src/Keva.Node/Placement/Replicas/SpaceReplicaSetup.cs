@@ -1,12 +1,10 @@
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Consensus;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group;
 using Keva.Node.Group.Consensus;
-using Keva.Node.Hosting;
-using Keva.Node.Membership;
+using Keva.Node.Group.Requests;
 using Keva.Node.Routing;
 using Keva.Raft;
 using Keva.Store.Rounds;

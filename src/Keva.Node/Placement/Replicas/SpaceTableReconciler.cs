@@ -1,7 +1,7 @@
 using Keva.Node.Base;
 using Keva.Raft;
-using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Replicas;
 

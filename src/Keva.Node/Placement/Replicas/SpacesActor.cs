@@ -1,12 +1,13 @@
 using Akka.Actor;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Events;
+using Keva.Node.Group.Events;
 using Keva.Node.Placement.Moves;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Replicas;
 

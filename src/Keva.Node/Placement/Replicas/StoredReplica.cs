@@ -1,11 +1,12 @@
+using Keva.Node.Group.Checkpoints;
 using Keva.Node.Routing;
-using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;
 using Keva.Store;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Placement.Repairs;
+namespace Keva.Node.Placement.Replicas;
 
 /// <summary>The data of a space on a node's disk.</summary>
 /// <param name="Checkpoint">The state with which the replica begins.</param>

@@ -1,6 +1,8 @@
 using Akka.Actor;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Placement.Replicas;
 

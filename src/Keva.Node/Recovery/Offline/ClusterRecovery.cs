@@ -1,10 +1,10 @@
 using Keva.Journal.Directories;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Contracts;
+using Keva.Node.Group.Checkpoints;
+using Keva.Node.Placement.Counters;
 using Keva.Node.Recovery.Repairs;
-using Keva.Node.Recovery.Repairs.Offline;
+using Keva.Node.Recovery.Replicas;
 using Keva.Node.Recovery.Restores;
-using Keva.Node.Remoting;
-using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Log;
@@ -12,8 +12,9 @@ using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Rounds;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Offline;
+namespace Keva.Node.Recovery.Offline;
 
 /// <summary>
 /// If a majority is permanently lost, Raft has no way to continue, and an operator must choose a surviving node to continue from. This

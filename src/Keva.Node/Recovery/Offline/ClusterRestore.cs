@@ -1,11 +1,10 @@
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
-using Keva.Node.Copies;
-using Keva.Node.Placement.Repairs;
-using Keva.Node.Recovery.Repairs.Offline;
+using Keva.Node.Backups.Files;
+using Keva.Node.Contracts;
+using Keva.Node.Placement.Counters;
 using Keva.Node.Recovery.Restores;
-using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;
@@ -13,7 +12,7 @@ using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Versions;
 
-namespace Keva.Node.Offline;
+namespace Keva.Node.Recovery.Offline;
 
 /// <summary>The identity of a restored node.</summary>
 /// <param name="Name">The name with which the node will be started.</param>

@@ -2,7 +2,7 @@ using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
 using Keva.Raft;
 
-namespace Keva.Node.Recovery.Repairs.Offline;
+namespace Keva.Node.Recovery.Offline;
 
 /// <summary>The journal and the checkpoints of a node that does not run. The simulator has an implementation of its own.</summary>
 internal interface INodeFiles

@@ -3,7 +3,7 @@ using Keva.Journal;
 using Keva.Journal.Events;
 using Keva.Raft;
 
-namespace Keva.Node.Recovery.Repairs.Offline;
+namespace Keva.Node.Recovery.Offline;
 
 /// <summary>
 /// Turns the journal's answers into tasks. Continuations never run on the journal's thread, which must not wait for them.

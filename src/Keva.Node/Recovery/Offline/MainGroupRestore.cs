@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text;
-using Keva.Node.Copies;
-using Keva.Node.Offline;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Backups.Files;
+using Keva.Node.Contracts;
+using Keva.Node.Placement.Counters;
+using Keva.Node.Recovery.Repairs;
 using Keva.Node.Recovery.Restores;
-using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;
@@ -12,8 +12,9 @@ using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
 using Keva.Store.Rounds;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Recovery.Repairs.Offline;
+namespace Keva.Node.Recovery.Offline;
 
 /// <summary>
 /// Makes a new cluster of a stopped node, if a backup is newer than all replicas of group 0. That group gets its keys and the tokens from

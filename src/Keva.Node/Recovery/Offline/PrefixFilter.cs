@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Keva.Node.Recovery.Repairs.Offline;
+namespace Keva.Node.Recovery.Offline;
 
 /// <summary>Finds keys that have one of several prefixes.</summary>
 internal sealed class PrefixFilter(IReadOnlyList<string> prefixes)

@@ -1,13 +1,14 @@
 using System.Text;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Backups.Files;
+using Keva.Node.Placement.Counters;
 using Keva.Node.Recovery.Restores;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Recovery.Repairs.Offline;
+namespace Keva.Node.Recovery.Offline;
 
 /// <summary>
 /// Writes the spaces of a backup into the directory of a restored node. That node is the only member of each space. A space whose keys are

@@ -4,7 +4,7 @@ using Keva.Journal.Directories;
 using Keva.Node.Contracts;
 using Keva.Raft;
 
-namespace Keva.Node.Recovery.Repairs.Offline;
+namespace Keva.Node.Recovery.Offline;
 
 /// <summary>A real working directory.</summary>
 /// <param name="held">The locked directory. This object disposes of it.</param>

@@ -3,7 +3,7 @@ using Keva.Journal.Events;
 using Keva.Raft;
 using Keva.Raft.Driver;
 
-namespace Keva.Node.Recovery.Repairs.Offline;
+namespace Keva.Node.Recovery.Offline;
 
 /// <summary>The journal of a stopped node.</summary>
 /// <param name="path">The journal's main file.</param>

@@ -3,23 +3,23 @@ using Keva.Api;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
+using Keva.Node.Base;
+using Keva.Node.Contracts;
+using Keva.Node.Group.Checkpoints;
 using Keva.Node.Health;
-using Keva.Node.Hosting;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Placement.Counters;
 using Keva.Node.Recovery.Repairs;
-using Keva.Node.Recovery.Repairs.Offline;
+using Keva.Node.Recovery.Replicas;
 using Keva.Node.Recovery.Restores;
-using Keva.Node.Remoting;
 using Keva.Node.Routing;
-using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Offline;
+namespace Keva.Node.Recovery.Offline;
 
 /// <summary>
 /// The working directory of a stopped node. This class locks the directory, so that the node cannot start until this object is disposed of.

@@ -1,6 +1,6 @@
 using Keva.Raft;
 
-namespace Keva.Node.Offline;
+namespace Keva.Node.Recovery.Offline;
 
 /// <summary>A space (a key prefix with a Raft group of its own) as stored in the directory of a stopped node.</summary>
 /// <param name="Prefix">The prefix of the space's keys.</param>

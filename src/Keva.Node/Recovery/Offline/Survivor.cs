@@ -1,8 +1,8 @@
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
 using Keva.Raft;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Offline;
+namespace Keva.Node.Recovery.Offline;
 
 /// <summary>The role of a node in the latest configuration that it knows.</summary>
 internal enum SurvivorRole

@@ -1,12 +1,12 @@
 using Keva.Journal.Directories;
-using Keva.Node.Offline;
+using Keva.Node.Contracts;
+using Keva.Node.Recovery.Replicas;
 using Keva.Node.Recovery.Restores;
-using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Recovery.Repairs.Offline;
+namespace Keva.Node.Recovery.Offline;
 
 /// <summary>
 /// Prepares a stopped node to join a cluster that was recovered from another survivor. The node keeps its id and its replicas of spaces, so

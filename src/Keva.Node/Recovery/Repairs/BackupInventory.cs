@@ -1,6 +1,5 @@
 using Keva.Api;
-using Keva.Node.Copies;
-using Keva.Node.Placement.Backups;
+using Keva.Node.Backups.Files;
 using Keva.Store.Layouts;
 
 namespace Keva.Node.Recovery.Repairs;

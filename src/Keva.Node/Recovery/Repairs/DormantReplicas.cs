@@ -1,19 +1,20 @@
 using Akka.Hosting;
 using Keva.Api;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
+using Keva.Node.Group;
+using Keva.Node.Group.Checkpoints;
 using Keva.Node.Journaling;
-using Keva.Node.Offline;
-using Keva.Node.Placement.Repairs;
 using Keva.Node.Placement.Replicas;
-using Keva.Node.State;
+using Keva.Node.Recovery.Replicas;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Recovery.Repairs;
 

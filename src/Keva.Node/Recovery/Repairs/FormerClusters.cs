@@ -2,7 +2,6 @@ using System.Text;
 using Keva.Journal.Directories;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Remoting;
 using Keva.Store;
 
 namespace Keva.Node.Recovery.Repairs;

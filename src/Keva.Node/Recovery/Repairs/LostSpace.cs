@@ -5,8 +5,8 @@ using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Raft;
 using Keva.Raft.Messages;
-using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Recovery.Repairs;
 

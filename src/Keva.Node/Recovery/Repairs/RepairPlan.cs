@@ -1,5 +1,5 @@
 using Keva.Api;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
 
 namespace Keva.Node.Recovery.Repairs;
 

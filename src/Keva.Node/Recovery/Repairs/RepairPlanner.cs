@@ -1,9 +1,9 @@
 using Keva.Api;
 using Keva.Node.Base.Text;
-using Keva.Node.Offline;
-using Keva.Node.Placement.Repairs;
-using Keva.Store;
+using Keva.Node.Placement.Counters;
+using Keva.Node.Recovery.Replicas;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Recovery.Repairs;
 

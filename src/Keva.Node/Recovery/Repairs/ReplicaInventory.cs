@@ -1,16 +1,16 @@
 using Keva.Api;
+using Keva.Node.Base.Network;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
-using Keva.Node.Offline;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Recovery.Replicas;
 using Keva.Node.Routing;
-using Keva.Node.Security.Tls;
-using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Recovery.Repairs;
 

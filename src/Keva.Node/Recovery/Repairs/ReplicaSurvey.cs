@@ -1,13 +1,14 @@
 using Akka.Hosting;
 using Keva.Node.Base;
+using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Raft.Messages;
-using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Recovery.Repairs;
 

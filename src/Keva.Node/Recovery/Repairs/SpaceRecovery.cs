@@ -3,14 +3,13 @@ using Akka.Actor;
 using Akka.Hosting;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Backups.Files;
 using Keva.Node.Base.Text;
 using Keva.Node.Contracts;
-using Keva.Node.Copies;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Placement.Counters;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Recovery.Restores;
 using Keva.Node.Routing;
@@ -19,6 +18,7 @@ using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Recovery.Repairs;
 

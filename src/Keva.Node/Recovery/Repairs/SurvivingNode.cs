@@ -1,7 +1,7 @@
 using Keva.Api;
-using Keva.Node.Offline;
-using Keva.Node.Recovery.Repairs.Offline;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Recovery.Offline;
+using Keva.Node.Recovery.Replicas;
 
 namespace Keva.Node.Recovery.Repairs;
 

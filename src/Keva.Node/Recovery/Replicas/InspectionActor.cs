@@ -1,15 +1,14 @@
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Consensus;
-using Keva.Node.Offline;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Group.Checkpoints;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
-using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Driver;
-using Keva.Store;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Placement.Repairs;
+namespace Keva.Node.Recovery.Replicas;
 
 /// <summary>
 /// Finds out what a replica would have after all entries of its log. Without a leader, a restarted replica applies none of them. So this

@@ -2,17 +2,17 @@ using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Base;
-using Keva.Node.Consensus;
-using Keva.Node.Hosting;
-using Keva.Node.Journaling;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Group.Checkpoints;
+using Keva.Node.Placement.Counters;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
-using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Store;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Placement.Repairs;
+namespace Keva.Node.Recovery.Replicas;
 
 /// <summary>
 /// Prepares the first checkpoint of a space that has a <see cref="SpaceRefill"/>. For a rebuilt space, this actor copies the state of the

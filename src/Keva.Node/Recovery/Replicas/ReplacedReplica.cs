@@ -1,12 +1,12 @@
 using Keva.Api;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
+using Keva.Node.Base;
 using Keva.Node.Gateway;
-using Keva.Node.Hosting;
-using Keva.Node.Placement.Backups;
 using Keva.Store;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Placement.Repairs;
+namespace Keva.Node.Recovery.Replicas;
 
 /// <summary>Turns a replica that a repair has replaced into a backup, which lacks all other groups.</summary>
 internal static class ReplacedReplica

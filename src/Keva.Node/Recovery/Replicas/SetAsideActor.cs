@@ -1,16 +1,14 @@
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Consensus;
-using Keva.Node.Journaling;
-using Keva.Node.Offline;
-using Keva.Node.Placement.Backups;
+using Keva.Node.Backups.Files;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Group.Checkpoints;
 using Keva.Node.Placement.Replicas;
-using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Driver;
-using Keva.Store;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Placement.Repairs;
+namespace Keva.Node.Recovery.Replicas;
 
 /// <summary>
 /// Saves a <see cref="ReplacedReplica"/>, which may have the only copy of acknowledged writes. Only when the file is durable does this

@@ -3,7 +3,7 @@ using Keva.Node.Group.Checkpoints;
 using Keva.Raft.Membership;
 using Keva.Store;
 
-namespace Keva.Node.Placement.Repairs;
+namespace Keva.Node.Recovery.Replicas;
 
 /// <summary>
 /// Presents a state in memory as a snapshot. This lets a backup or a rebuild read the state of a stopped replica in the same way as a

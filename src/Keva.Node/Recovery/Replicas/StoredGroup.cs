@@ -1,13 +1,14 @@
-using Keva.Node.Offline;
-using Keva.Node.State;
+using Keva.Node.Group.Checkpoints;
+using Keva.Node.Placement.Replicas;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Rounds;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Placement.Repairs;
+namespace Keva.Node.Recovery.Replicas;
 
 /// <summary>The stored data of a Raft group that does not run on this node.</summary>
 /// <param name="Server">The log.</param>

@@ -1,6 +1,6 @@
 using Keva.Api;
+using Keva.Node.Backups.Files;
 using Keva.Node.Contracts;
-using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;

@@ -1,11 +1,12 @@
 using System.Globalization;
+using Keva.Node.Backups.Files;
 using Keva.Node.Base;
-using Keva.Node.Copies;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Placement.Counters;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Recovery.Restores;
 

@@ -1,6 +1,6 @@
 using System.Text;
+using Keva.Node.Backups.Files;
 using Keva.Node.Contracts;
-using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Moves;
 using Keva.Node.Placement.Replicas;
@@ -8,6 +8,7 @@ using Keva.Node.Routing;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Recovery.Restores;
 

@@ -1,6 +1,6 @@
-using Keva.Node.Copies;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Moments;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Moments;
+using Keva.Node.Backups.Transfer;
 
 namespace Keva.Node.Recovery.Unattended;
 

@@ -1,5 +1,5 @@
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Moments;
+using Keva.Node.Backups.Moments;
+using Keva.Node.Backups.Transfer;
 
 namespace Keva.Node.Recovery.Unattended;
 

@@ -1,10 +1,9 @@
 using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Hosting;
-using Keva.Node.Base;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gossip;
-using Keva.Node.Platform.Gossip;
 using Keva.Serf;
 
 namespace Keva.Node.Recovery.Unattended;

@@ -1,5 +1,5 @@
 using Keva.Node.Configuration;
-using Keva.Node.Gateway;
+using Keva.Node.Contracts;
 using Keva.Node.Recovery.Repairs;
 
 namespace Keva.Node.Recovery.Unattended;

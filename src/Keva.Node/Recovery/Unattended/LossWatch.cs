@@ -7,7 +7,6 @@ using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Gossip;
-using Keva.Node.Platform.Gossip;
 using Keva.Raft;
 
 namespace Keva.Node.Recovery.Unattended;

@@ -2,8 +2,8 @@ using System.IO.Compression;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Keva.Api;
+using Keva.Node.Backups.Files;
 using Keva.Node.Configuration;
-using Keva.Node.Copies;
 using Keva.Node.Recovery.Repairs;
 
 namespace Keva.Node.Recovery.Unattended;

@@ -1,12 +1,10 @@
 using System.Globalization;
 using Keva.Journal.Directories;
-using Keva.Node.Copies;
-using Keva.Node.Hosting;
-using Keva.Node.Offline;
-using Keva.Node.Placement.Backups;
+using Keva.Node.Backups.Files;
+using Keva.Node.Base;
+using Keva.Node.Contracts;
+using Keva.Node.Recovery.Offline;
 using Keva.Node.Recovery.Repairs;
-using Keva.Node.Recovery.Repairs.Offline;
-using Keva.Node.Remoting;
 using Keva.Raft;
 
 namespace Keva.Node.Recovery.Unattended;

@@ -1,7 +1,7 @@
 using Keva.Node.Base.Text;
 using Keva.Node.Configuration;
-using Keva.Node.Offline;
 using Keva.Node.Recovery.Repairs;
+using Keva.Node.Recovery.Replicas;
 
 namespace Keva.Node.Recovery.Unattended;
 

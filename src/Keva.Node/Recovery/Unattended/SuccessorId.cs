@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
 
 namespace Keva.Node.Recovery.Unattended;
 

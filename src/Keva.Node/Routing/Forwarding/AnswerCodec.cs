@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Keva.Api;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Raft;

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
-using Keva.Node.Remoting;
 using Keva.Node.Routing.Rounds;
 using Keva.Raft;
 using Keva.Raft.Messages;

@@ -1,9 +1,7 @@
 using Akka.Actor;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Remoting;
-using Keva.Node.Watching;
 using Keva.Raft;
 
 namespace Keva.Node.Routing.Forwarding;

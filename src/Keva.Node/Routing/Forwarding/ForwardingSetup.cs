@@ -1,7 +1,7 @@
 using Keva.Node.Contracts;
-using Keva.Node.Gateway;
-using Keva.Node.Platform.Fitness;
-using Keva.Node.Remoting;
+using Keva.Node.Group.Requests;
+using Keva.Node.Health.Fitness;
+using Keva.Node.Transport;
 using Keva.Raft;
 
 namespace Keva.Node.Routing.Forwarding;

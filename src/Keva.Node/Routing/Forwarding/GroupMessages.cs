@@ -1,5 +1,5 @@
 using Keva.Raft;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing.Forwarding;
 

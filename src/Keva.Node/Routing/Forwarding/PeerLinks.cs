@@ -1,7 +1,6 @@
 using Akka.Actor;
-using Keva.Node.Consensus;
-using Keva.Node.Platform.Remoting;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Transport;
 using Keva.Raft;
 using Keva.Raft.Messages;
 

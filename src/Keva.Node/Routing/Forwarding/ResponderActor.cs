@@ -1,12 +1,11 @@
 using Akka.Actor;
 using Google.Protobuf;
-using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Feeds;
 using Keva.Node.Group.State;
-using Keva.Node.Platform.Fitness;
-using Keva.Node.Remoting;
+using Keva.Node.Health.Fitness;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Store.Commands;

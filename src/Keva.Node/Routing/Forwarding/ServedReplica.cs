@@ -1,6 +1,6 @@
 using Akka.Actor;
-using Keva.Node.Gateway;
-using Keva.Node.State;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Statistics;
 using Keva.Raft;
 
 namespace Keva.Node.Routing.Forwarding;

@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Akka.Actor;
 using Keva.Node.Base;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Watching;

@@ -1,9 +1,9 @@
 using Akka.Actor;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Watching;
-using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing.Merging;
 

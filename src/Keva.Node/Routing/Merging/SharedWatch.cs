@@ -1,7 +1,8 @@
 using System.Threading.Channels;
 using Akka.Actor;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 using Keva.Node.Watching;
 
 namespace Keva.Node.Routing.Merging;

@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Akka.Actor;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Watching;
 using Keva.Node.Watching;

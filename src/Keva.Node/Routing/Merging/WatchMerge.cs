@@ -1,8 +1,10 @@
 using System.Text;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Watching;
 using Keva.Node.Watching;
 using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing.Merging;
 

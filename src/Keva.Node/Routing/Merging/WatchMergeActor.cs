@@ -1,7 +1,7 @@
 using Akka.Actor;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Group;
-using Keva.Node.Watching;
 
 namespace Keva.Node.Routing.Merging;
 

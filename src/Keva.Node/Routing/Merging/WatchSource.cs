@@ -1,6 +1,7 @@
 using Keva.Node.Base.Text;
 using Keva.Node.Group.Watching;
 using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing.Merging;
 

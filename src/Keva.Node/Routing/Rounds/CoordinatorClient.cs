@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Hosting;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Contracts.Statistics;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;

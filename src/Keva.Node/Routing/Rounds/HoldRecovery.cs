@@ -1,6 +1,6 @@
 using Keva.Raft;
-using Keva.Store;
 using Keva.Store.Rounds;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing.Rounds;
 

@@ -1,7 +1,8 @@
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Raft;
-using Keva.Store;
 using Keva.Store.Rounds;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing.Rounds;
 

@@ -1,6 +1,8 @@
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing.Rounds;
 

@@ -1,9 +1,10 @@
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Raft;
-using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Rounds;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing.Rounds;
 

@@ -1,12 +1,15 @@
 using Akka.Actor;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Group.State;
-using Keva.Node.Hosting;
 using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Rounds;
+using Keva.Store.Spaces;
 
 namespace Keva.Node.Routing.Rounds;
 

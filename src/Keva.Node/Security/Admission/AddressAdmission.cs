@@ -1,8 +1,8 @@
 using System.Net;
-using Keva.Node.Platform.Remoting.Tcp;
+using Keva.Node.Base.Network;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Platform.Admission;
+namespace Keva.Node.Security.Admission;
 
 /// <summary>
 /// Decides which addresses may use a node's ports without authenticating: this machine, the hosts in the node's settings, the members, and

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Net;
-using Keva.Node.Configuration;
+using Keva.Node.Base.Network;
 
-namespace Keva.Node.Platform.Admission;
+namespace Keva.Node.Security.Admission;
 
 /// <summary>The setting <c>security.allow</c>: the networks and hosts that a node admits, besides those that it always admits.</summary>
 /// <param name="IsChosen">Whether the operator has set a value. The value <c>none</c> is a choice, and the empty default is not.</param>

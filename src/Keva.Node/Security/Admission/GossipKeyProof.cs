@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
 using Keva.Serf;
 
-namespace Keva.Node.Platform.Admission;
+namespace Keva.Node.Security.Admission;
 
 /// <summary>Shows in a greeting that a node knows a gossip key, without revealing the key. The proof holds only for that node.</summary>
 internal static class GossipKeyProof

@@ -3,7 +3,7 @@ using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Keva.Node.Base.Network;
 
-namespace Keva.Node.Platform.Admission;
+namespace Keva.Node.Security.Admission;
 
 /// <summary>
 /// The present addresses of some hosts, and of this machine. A name is resolved only once an unknown address has called, so a node whose

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.NetworkInformation;
 
-namespace Keva.Node.Platform.Admission;
+namespace Keva.Node.Security.Admission;
 
 /// <summary>Finds the addresses of other machines, and of this machine.</summary>
 internal interface INameService

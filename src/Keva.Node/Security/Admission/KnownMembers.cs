@@ -1,9 +1,9 @@
 using System.Net;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
 using Keva.Raft;
 using Keva.Raft.Membership;
 
-namespace Keva.Node.Platform.Admission;
+namespace Keva.Node.Security.Admission;
 
 /// <summary>
 /// Recognises the members of this node's cluster by their greetings, at any address, and remembers from where they have called.

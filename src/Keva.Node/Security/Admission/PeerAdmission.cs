@@ -1,10 +1,10 @@
 using System.Net;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
 using Keva.Node.Security.Tls;
 using Keva.Raft;
 using Keva.Serf;
 
-namespace Keva.Node.Platform.Admission;
+namespace Keva.Node.Security.Admission;
 
 /// <summary>
 /// Decides who may use the port between nodes. A node gets in with a certificate, as a member, with the gossip key, or from an admitted

@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace Keva.Node.Platform.Admission;
+namespace Keva.Node.Security.Admission;
 
 /// <summary>Remembers the addresses that a node has refused lately, so that an operator can see who is locked out. Thread-safe.</summary>
 internal sealed class RefusedAddresses(TimeProvider clock)

@@ -1,10 +1,8 @@
 using Keva.Node.Contracts;
-using Keva.Node.Gateway;
-using Keva.Node.Platform.Security;
-using Keva.Node.Security.Tls;
+using Keva.Node.Security;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Service.Access;
+namespace Keva.Node.Services.Access;
 
 /// <summary>What a node knows about tokens, and about requests without a token. All fronts admit their clients by it.</summary>
 internal sealed class AccessControl : IAsyncDisposable

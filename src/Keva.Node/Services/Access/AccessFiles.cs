@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text;
 using Keva.Journal.Storage;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Service.Access;
+namespace Keva.Node.Services.Access;
 
 /// <summary>
 /// Manages the small files for access control in the working directory. The file <c>tokens-asked</c> exists once the cluster requires

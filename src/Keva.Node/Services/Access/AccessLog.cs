@@ -1,7 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Service.Access;
+namespace Keva.Node.Services.Access;
 
 /// <summary>Logs who used which right. The event ids range from 3100 to 3199. No log line contains a secret.</summary>
 internal static partial class AccessLog

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Keva.Node.Base.Network;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 
-namespace Keva.Node.Service.Access;
+namespace Keva.Node.Services.Access;
 
 /// <summary>
 /// Remembers the addresses from which requests without a token came. Operators use this list to find the clients that still need a token.

@@ -1,9 +1,9 @@
 using System.Net;
 using Keva.Node.Base.Text;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Admission;
+using Keva.Node.Security.Admission;
 
-namespace Keva.Node.Service.Access;
+namespace Keva.Node.Services.Access;
 
 /// <summary>
 /// Decides who may use the ports for clients while the cluster has no tokens. The client's address must be admitted. And the request must

@@ -7,7 +7,7 @@ using Keva.Store.Commands;
 using Keva.Store.Ranges;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Service.Access;
+namespace Keva.Node.Services.Access;
 
 /// <summary>
 /// Logs one line for each request that has deleted, or may have deleted, a prefix or a range. The line tells an operator which keys to

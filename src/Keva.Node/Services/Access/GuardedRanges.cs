@@ -1,12 +1,12 @@
 using Keva.Node.Contracts;
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Ranges;
 
-namespace Keva.Node.Service.Access;
+namespace Keva.Node.Services.Access;
 
 /// <summary>Like <see cref="GuardedStore"/>, for intervals of keys. One right of the token must cover the whole interval.</summary>
 internal sealed class GuardedRanges(IRangeStore store, AccessToken token) : IRangeStore

@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Batches;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Service.Access;
+namespace Keva.Node.Services.Access;
 
 /// <summary>
 /// Wraps the store, and allows only what the rights of one token permit. Only this class and <see cref="GuardedRanges"/> decide which keys

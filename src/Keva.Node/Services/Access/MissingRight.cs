@@ -1,9 +1,9 @@
 using System.Text;
 using Keva.Node.Base.Text;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 
-namespace Keva.Node.Service.Access;
+namespace Keva.Node.Services.Access;
 
 /// <summary>The errors for a request whose token lacks a right.</summary>
 internal static class MissingRight

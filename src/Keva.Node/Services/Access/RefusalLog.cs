@@ -1,8 +1,8 @@
 using System.Net;
-using Keva.Node.Platform.Usage;
+using Keva.Node.Memory.Usage;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Service.Access;
+namespace Keva.Node.Services.Access;
 
 /// <summary>
 /// Logs requests that were refused because of their token: once a minute for each caller, and for only a few callers. A line has the route

@@ -1,10 +1,10 @@
 using System.Collections.Frozen;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 using Keva.Store;
 
-namespace Keva.Node.Service.Access;
+namespace Keva.Node.Services.Access;
 
 /// <summary>The cluster's tokens at one moment.</summary>
 /// <param name="AreRequired">Whether requests need a token. Once the first token exists, this stays true forever.</param>

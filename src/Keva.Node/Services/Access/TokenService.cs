@@ -2,12 +2,12 @@ using System.Text;
 using Keva.Api;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 using Keva.Store;
 using Keva.Store.Commands;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Service.Access;
+namespace Keva.Node.Services.Access;
 
 /// <summary>
 /// Creates and revokes tokens, and sets what requests without a token may do. Only administrators and the creator of the first token may

@@ -4,7 +4,7 @@ using Keva.Node.Watching;
 using Keva.Store.Batches;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Service.Keys;
+namespace Keva.Node.Services.Keys;
 
 /// <summary>The store as clients get it, over HTTP or in the same process. It refuses the requests that break a rule.</summary>
 /// <param name="store">Gets the valid reads.</param>

@@ -1,9 +1,9 @@
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Idempotency;
 
-namespace Keva.Node.Service.Keys;
+namespace Keva.Node.Services.Keys;
 
 /// <summary>
 /// Deletes a key for a client that does not get the deleted value. If the deletion has an idempotency key, the store would keep that value

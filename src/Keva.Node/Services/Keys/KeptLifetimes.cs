@@ -3,7 +3,7 @@ using Keva.Node.Gateway;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Service.Keys;
+namespace Keva.Node.Services.Keys;
 
 /// <summary>
 /// Prevents a set with <c>ttl=keep</c> from creating its key. The store would create a permanent key, and what a log entry does must never

@@ -1,6 +1,6 @@
 using Keva.Node.Gateway;
 
-namespace Keva.Node.Service.Keys;
+namespace Keva.Node.Services.Keys;
 
 /// <summary>The limits on keys and values, for <c>POST /</c> and for <c>/v1/storage</c>.</summary>
 internal static class KeyValueLimits

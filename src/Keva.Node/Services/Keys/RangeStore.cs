@@ -2,13 +2,14 @@ using Keva.Node.Contracts;
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
-using Keva.Node.Service.Access;
+using Keva.Node.Services.Access;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Ranges;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Service.Keys;
+namespace Keva.Node.Services.Keys;
 
 /// <summary>Checks the requests for intervals of keys, and passes them to group 0.</summary>
 internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Func<SpaceTable> spaces) : IRangeStore

@@ -6,7 +6,7 @@ using Keva.Store.Batches;
 using Keva.Store.Commands;
 using Keva.Store.Ranges;
 
-namespace Keva.Node.Service.Keys;
+namespace Keva.Node.Services.Keys;
 
 /// <summary>
 /// Decides whether a client's request may reach a Raft group. Each method returns the error, or null if the request is valid.

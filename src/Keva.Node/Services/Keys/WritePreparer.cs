@@ -1,14 +1,14 @@
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
-using Keva.Node.Service.Access;
-using Keva.Node.Service.Sessions;
+using Keva.Node.Services.Access;
+using Keva.Node.Services.Sessions;
 using Keva.Store;
 using Keva.Store.Batches;
 using Keva.Store.Commands;
 using Keva.Store.Versions;
 
-namespace Keva.Node.Service.Keys;
+namespace Keva.Node.Services.Keys;
 
 /// <summary>Prepares a client's valid write for the log, and passes it on. The command gets its author.</summary>
 internal sealed class WritePreparer(IKeyStore store)

@@ -8,7 +8,7 @@ using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Ranges;
 
-namespace Keva.Node.Service.Locks;
+namespace Keva.Node.Services.Locks;
 
 /// <summary>A claim without its value, so that a waiting call keeps no record of the store in memory.</summary>
 internal readonly record struct QueuedClaim(ReadOnlyMemory<byte> Key, long CreateRevision, long ModRevision)

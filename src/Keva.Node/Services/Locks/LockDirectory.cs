@@ -3,12 +3,12 @@ using Keva.Api;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
-using Keva.Node.Platform.Security;
-using Keva.Node.Service.Access;
+using Keva.Node.Security;
+using Keva.Node.Services.Access;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Service.Locks;
+namespace Keva.Node.Services.Locks;
 
 /// <summary>Shows who holds and awaits locks, and revokes holders. No session id leaves this class.</summary>
 /// <param name="store">The store with all rights: the queues are sorted by the length of their names, so no right covers a range.</param>

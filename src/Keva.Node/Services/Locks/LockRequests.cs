@@ -1,4 +1,4 @@
-namespace Keva.Node.Service.Locks;
+namespace Keva.Node.Services.Locks;
 
 /// <summary>
 /// Keeps track of the requests for locks on this node. All requests of one session for the same lock share one entry in the lock's queue.

@@ -2,13 +2,13 @@ using System.Text;
 using Keva.Api;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Service.Keys;
-using Keva.Node.Service.Sessions;
+using Keva.Node.Services.Keys;
+using Keva.Node.Services.Sessions;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Service.Locks;
+namespace Keva.Node.Services.Locks;
 
 /// <summary>
 /// Implements each lock as a queue of sessions. The first session in the queue holds the lock. The fence (the fencing token) is the

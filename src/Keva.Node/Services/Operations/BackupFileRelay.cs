@@ -1,10 +1,11 @@
 using Akka.Hosting;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Routing.Forwarding;
 
-namespace Keva.Node.Service.Operations;
+namespace Keva.Node.Services.Operations;
 
 /// <summary>
 /// Fetches another member's backup files for a client that reaches only this node. The requests travel over the members' own connections,

@@ -1,15 +1,17 @@
 using Akka.Actor;
 using Akka.Hosting;
 using Keva.Node.Base;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Removals;
-using Keva.Node.Platform.Fitness;
+using Keva.Node.Group;
+using Keva.Node.Health.Fitness;
+using Keva.Node.Membership.Removals;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Service.Operations;
+namespace Keva.Node.Services.Operations;
 
 /// <summary>
 /// Changes the members of the cluster for <see cref="IClusterService"/>. Each call sends a message to one of the node's actors and waits

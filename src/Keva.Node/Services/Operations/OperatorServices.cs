@@ -1,22 +1,21 @@
 using Akka.Actor;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Copies;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Transfer;
 using Keva.Node.Contracts;
-using Keva.Node.Gateway;
+using Keva.Node.Gossip;
+using Keva.Node.Group;
 using Keva.Node.Group.Events;
-using Keva.Node.Placement.Backups;
+using Keva.Node.Membership.Stops;
 using Keva.Node.Placement.Moves;
 using Keva.Node.Placement.Replicas;
-using Keva.Node.Placement.Stops;
-using Keva.Node.Platform.Gossip;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Changes;
-using Keva.Node.Recovery.Following;
 using Keva.Node.Recovery.Repairs;
 using Keva.Node.Recovery.Restores;
 using Keva.Node.Routing;
-using Keva.Node.Service.Versions;
-using Keva.Node.State;
+using Keva.Node.Services.Versions;
 
-namespace Keva.Node.Service.Operations;
+namespace Keva.Node.Services.Operations;
 
 /// <summary>What operators can ask of a node.</summary>
 internal sealed class OperatorServices

@@ -2,9 +2,9 @@ using System.Text;
 using Keva.Api;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Telemetry.Instruments;
+using Keva.Node.Telemetry.Instruments;
 
-namespace Keva.Node.Service.Queues;
+namespace Keva.Node.Services.Queues;
 
 /// <summary>
 /// Counts the jobs of the queues in the background, so that a scrape never waits for a Raft group. The lists are stale reads, which need no

@@ -1,12 +1,12 @@
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Security;
-using Keva.Node.Service.Access;
+using Keva.Node.Security;
+using Keva.Node.Services.Access;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Ranges;
 
-namespace Keva.Node.Service.Sessions;
+namespace Keva.Node.Services.Sessions;
 
 /// <param name="Revision">The revision of the store when the request was served.</param>
 /// <param name="Seconds">The time to live with which the lease was granted; 0 if there is no such lease.</param>

@@ -4,7 +4,7 @@ using Keva.Node.Gateway;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Service.Sessions;
+namespace Keva.Node.Services.Sessions;
 
 /// <summary>
 /// Keeps a revoked session from gaining keys and locks. The state machine cannot do that without a new command version, so each node asks

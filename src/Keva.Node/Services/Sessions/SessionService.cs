@@ -5,7 +5,7 @@ using Keva.Node.Gateway;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Service.Sessions;
+namespace Keva.Node.Services.Sessions;
 
 /// <summary>Creates, renews and ends sessions, for any protocol.</summary>
 /// <param name="store">The store, with the rights of the client.</param>

@@ -7,8 +7,9 @@ using Keva.Node.Group.State;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Store;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Service.Usage;
+namespace Keva.Node.Services.Usage;
 
 /// <summary>
 /// Adds up the keys by folder. One replica of each Raft group counts, so each key counts once. The sums may be stale. They show one

@@ -2,7 +2,7 @@ using System.Text;
 using Keva.Api;
 using Keva.Node.Base.Text;
 
-namespace Keva.Node.Service.Usage;
+namespace Keva.Node.Services.Usage;
 
 /// <summary>Finds the most used keys from a random sample of fixed size (reservoir sampling). Any thread may use this class.</summary>
 internal sealed class HotKeys(Random random)

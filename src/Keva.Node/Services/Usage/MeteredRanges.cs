@@ -5,7 +5,7 @@ using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Ranges;
 
-namespace Keva.Node.Service.Usage;
+namespace Keva.Node.Services.Usage;
 
 /// <summary>Like <see cref="MeteredStore"/>, for intervals of keys. An interval counts as its first key.</summary>
 internal sealed class MeteredRanges(IRangeStore store, RequestMeter meter) : IRangeStore

@@ -4,7 +4,7 @@ using Keva.Node.Watching;
 using Keva.Store.Batches;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Service.Usage;
+namespace Keva.Node.Services.Usage;
 
 /// <summary>Wraps the store, and shows a client's keys and watches to its meter.</summary>
 internal sealed class MeteredStore(IKeyStore store, RequestMeter meter) : IKeyStore

@@ -1,11 +1,11 @@
 using Keva.Api;
-using Keva.Node.Platform.Memory;
-using Keva.Node.Platform.Usage;
-using Keva.Node.Service.Access;
+using Keva.Node.Memory;
+using Keva.Node.Memory.Usage;
+using Keva.Node.Services.Access;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Keva.Node.Service.Usage;
+namespace Keva.Node.Services.Usage;
 
 /// <summary>What the clients of this node's ports use. Any thread may use this class.</summary>
 internal sealed class NodeUsage

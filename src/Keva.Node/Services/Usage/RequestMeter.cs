@@ -3,12 +3,12 @@ using System.Text;
 using Keva.Node.Base.Text;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Security;
-using Keva.Node.Platform.Usage;
+using Keva.Node.Memory.Usage;
+using Keva.Node.Security;
 using Keva.Node.Watching;
 using Keva.Store;
 
-namespace Keva.Node.Service.Usage;
+namespace Keva.Node.Services.Usage;
 
 /// <summary>Counts the requests of one client for their <see cref="Caller"/>. A front has a meter for each connection or call.</summary>
 internal sealed class RequestMeter

@@ -1,10 +1,10 @@
 using Keva.Api;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Usage;
+using Keva.Node.Memory.Usage;
 using Keva.Node.Routing.Forwarding;
 
-namespace Keva.Node.Service.Usage;
+namespace Keva.Node.Services.Usage;
 
 /// <summary>Asks all members what their clients use, and adds up the answers.</summary>
 internal sealed class UsageSurvey(ServiceSetup setup, NodeUsage usage)

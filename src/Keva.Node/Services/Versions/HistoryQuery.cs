@@ -1,7 +1,7 @@
 using Keva.Node.Gateway;
 using Keva.Store.Versions;
 
-namespace Keva.Node.Service.Versions;
+namespace Keva.Node.Services.Versions;
 
 /// <summary>Asks for the versions of one key, or of all keys with a prefix.</summary>
 internal sealed record HistoryQuery(ReadOnlyMemory<byte> Key, bool IsPrefix)

@@ -1,13 +1,13 @@
 using System.Globalization;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Security;
-using Keva.Node.Service.Access;
+using Keva.Node.Security;
+using Keva.Node.Services.Access;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Versions;
 
-namespace Keva.Node.Service.Versions;
+namespace Keva.Node.Services.Versions;
 
 /// <summary>Shows the versions of keys to a client that may read these keys, and returns a key to one of its versions.</summary>
 /// <param name="keys">The store with the client's rights.</param>

@@ -5,10 +5,9 @@ using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Routing;
 using Keva.Store;
-using Keva.Store.Commands;
 using Keva.Store.Versions;
 
-namespace Keva.Node.Service.Versions;
+namespace Keva.Node.Services.Versions;
 
 /// <summary>Makes, lists and drops the rules for versions, and purges versions. Only administrators may call this class.</summary>
 /// <param name="cluster">Group 0.</param>

@@ -2,7 +2,7 @@ using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Store.Versions;
 
-namespace Keva.Node.Service.Versions;
+namespace Keva.Node.Services.Versions;
 
 /// <summary>Reads versions page by page, so that a large rule delays no other request.</summary>
 internal static class VersionScan

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using Keva.Api;
 
-namespace Keva.Node.Platform.Telemetry.Instruments;
+namespace Keva.Node.Telemetry.Instruments;
 
 /// <summary>Metrics about scheduled backups.</summary>
 internal static class BackupInstruments

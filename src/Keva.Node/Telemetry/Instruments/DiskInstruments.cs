@@ -1,9 +1,9 @@
 using System.Diagnostics.Metrics;
 using Keva.Journal;
-using Keva.Node.Platform.Telemetry.Measuring;
-using Keva.Node.State;
+using Keva.Node.Contracts.Statistics;
+using Keva.Node.Telemetry.Measuring;
 
-namespace Keva.Node.Platform.Telemetry.Instruments;
+namespace Keva.Node.Telemetry.Instruments;
 
 /// <summary>
 /// The metrics <c>keva_disk_…</c> and <c>keva_snapshot_…</c>: the journal, the checkpoint, the disk, and snapshots for other nodes.

@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
-using Keva.Node.Gossip;
+using Keva.Node.Contracts.Statistics;
 using Keva.Serf;
 
-namespace Keva.Node.Platform.Telemetry.Instruments;
+namespace Keva.Node.Telemetry.Instruments;
 
 /// <summary>The metrics <c>keva_gossip_…</c>: the nodes known through gossip.</summary>
 internal static class GossipInstruments

@@ -1,10 +1,7 @@
-using Keva.Node.Consensus;
+using Keva.Node.Contracts;
 using Keva.Node.Contracts.Statistics;
-using Keva.Node.Gateway;
-using Keva.Node.Hosting;
-using Keva.Node.State;
 
-namespace Keva.Node.Platform.Telemetry.Instruments;
+namespace Keva.Node.Telemetry.Instruments;
 
 /// <summary>Adds up a number over group 0 and the node's replicas of spaces and parts.</summary>
 internal sealed class GroupTotals(NodeStatistics main, ClusterViewHolder views, Func<IReadOnlyList<SpaceMeasurements>> spaces)

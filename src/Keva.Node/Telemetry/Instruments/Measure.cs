@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 
-namespace Keva.Node.Platform.Telemetry.Instruments;
+namespace Keva.Node.Telemetry.Instruments;
 
 /// <summary>Helpers for all instruments.</summary>
 internal static class Measure

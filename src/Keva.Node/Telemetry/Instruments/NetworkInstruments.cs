@@ -1,10 +1,10 @@
 using System.Diagnostics.Metrics;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
-using Keva.Node.Gossip;
-using Keva.Node.Remoting;
+using Keva.Node.Transport;
 
-namespace Keva.Node.Platform.Telemetry.Instruments;
+namespace Keva.Node.Telemetry.Instruments;
 
 /// <summary>The metrics <c>keva_network_…</c>: the connections to other nodes, labeled with the name of the other node.</summary>
 internal static class NetworkInstruments

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 
-namespace Keva.Node.Platform.Telemetry.Instruments;
+namespace Keva.Node.Telemetry.Instruments;
 
 /// <summary>The metrics about lost log lines and lost telemetry.</summary>
 internal static class OutputInstruments

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using Keva.Api;
 
-namespace Keva.Node.Platform.Telemetry.Instruments;
+namespace Keva.Node.Telemetry.Instruments;
 
 /// <summary>The result of counting the cluster's job queues.</summary>
 /// <param name="HasMore">Whether the cluster has more queues than a node counts.</param>

@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
-using Keva.Node.Platform.Security;
-using Keva.Node.Platform.Telemetry.Warnings;
+using Keva.Node.Security;
+using Keva.Node.Telemetry.Warnings;
 
-namespace Keva.Node.Platform.Telemetry.Instruments;
+namespace Keva.Node.Telemetry.Instruments;
 
 /// <summary>Metrics about the validity of the node's certificate, and about requests without a token.</summary>
 internal static class SecurityInstruments

@@ -2,11 +2,12 @@ using System.Diagnostics.Metrics;
 using Keva.Api;
 using Keva.Node.Clustering;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Telemetry.Instruments;
+namespace Keva.Node.Telemetry.Instruments;
 
 /// <summary>The metrics <c>keva_server_…</c>: consensus, and the requests of clients.</summary>
 internal static class ServerInstruments

@@ -1,9 +1,9 @@
 using System.Diagnostics.Metrics;
+using Keva.Node.Contracts;
 using Keva.Node.Contracts.Statistics;
-using Keva.Node.Gateway;
 using Keva.Store.Layouts;
 
-namespace Keva.Node.Platform.Telemetry.Instruments;
+namespace Keva.Node.Telemetry.Instruments;
 
 /// <summary>The metrics <c>keva_space_…</c>: the health of all spaces, and the replicas on this node.</summary>
 internal static class SpaceInstruments

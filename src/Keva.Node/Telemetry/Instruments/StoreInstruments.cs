@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
-using Keva.Node.Platform.Memory;
-using Keva.Node.State;
+using Keva.Node.Contracts.Statistics;
+using Keva.Node.Memory;
 
-namespace Keva.Node.Platform.Telemetry.Instruments;
+namespace Keva.Node.Telemetry.Instruments;
 
 /// <summary>The metrics <c>keva_store_…</c>: the size of the stored data.</summary>
 internal static class StoreInstruments

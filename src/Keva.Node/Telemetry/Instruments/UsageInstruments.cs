@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
-using Keva.Node.Platform.Memory;
-using Keva.Node.Platform.Usage;
+using Keva.Node.Memory;
+using Keva.Node.Memory.Usage;
 
-namespace Keva.Node.Platform.Telemetry.Instruments;
+namespace Keva.Node.Telemetry.Instruments;
 
 /// <summary>The metrics <c>keva_token_…</c>, <c>keva_quota_…</c> and <c>keva_shared_limit_…</c>.</summary>
 internal static class UsageInstruments

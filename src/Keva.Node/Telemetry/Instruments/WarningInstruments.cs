@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
-using Keva.Node.Platform.Telemetry.Warnings;
+using Keva.Node.Telemetry.Warnings;
 
-namespace Keva.Node.Platform.Telemetry.Instruments;
+namespace Keva.Node.Telemetry.Instruments;
 
 /// <summary>
 /// The metrics <c>keva_warning…</c>, and the counters of clock jumps and process pauses, which the warning rules detect.

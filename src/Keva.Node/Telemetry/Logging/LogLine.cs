@@ -1,7 +1,7 @@
 using System.Collections;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Platform.Telemetry.Logging;
+namespace Keva.Node.Telemetry.Logging;
 
 /// <summary>A copy of a log line's text and fields. The caller may reuse the original as soon as its call has returned.</summary>
 internal sealed class LogLine(

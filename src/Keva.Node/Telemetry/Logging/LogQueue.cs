@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Platform.Telemetry.Logging;
+namespace Keva.Node.Telemetry.Logging;
 
 /// <summary>
 /// Creates loggers that never block. One thread passes their lines to the host's loggers, which block if nobody reads the log. A full queue

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using Keva.Journal;
 
-namespace Keva.Node.Platform.Telemetry.Measuring;
+namespace Keva.Node.Telemetry.Measuring;
 
 /// <summary>Statistics of all checkpoint stores of a node. Thread-safe.</summary>
 internal sealed class CheckpointMetrics(Histogram<double> durations, TimeProvider clock)

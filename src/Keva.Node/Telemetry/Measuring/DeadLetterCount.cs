@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 
-namespace Keva.Node.Platform.Telemetry.Measuring;
+namespace Keva.Node.Telemetry.Measuring;
 
 /// <summary>
 /// Counts the messages in an actor system that could not be delivered. This object subscribes to the event stream directly, so it needs no

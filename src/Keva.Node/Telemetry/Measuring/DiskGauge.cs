@@ -1,6 +1,6 @@
 using Keva.Node.Dispatch;
 
-namespace Keva.Node.Platform.Telemetry.Measuring;
+namespace Keva.Node.Telemetry.Measuring;
 
 /// <summary>
 /// Knows how full the disk is, and never makes a caller wait for the disk. A dedicated thread queries the operating system. Until there is

@@ -1,6 +1,6 @@
 using Keva.Journal.Directories;
 
-namespace Keva.Node.Platform.Telemetry.Measuring;
+namespace Keva.Node.Telemetry.Measuring;
 
 /// <summary>The usage, at one moment, of the disk that holds the working directory.</summary>
 /// <param name="FreeBytes">The space that this process may still use.</param>

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 
-namespace Keva.Node.Platform.Telemetry.Measuring;
+namespace Keva.Node.Telemetry.Measuring;
 
 /// <summary>
 /// Measures how long the journal's transactions take. Each transaction syncs the disk once. Called on the journal's thread.

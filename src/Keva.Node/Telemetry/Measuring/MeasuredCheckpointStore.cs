@@ -1,7 +1,7 @@
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 
-namespace Keva.Node.Platform.Telemetry.Measuring;
+namespace Keva.Node.Telemetry.Measuring;
 
 /// <summary>Measures the writes to a checkpoint store, and counts its snapshots.</summary>
 internal sealed class MeasuredCheckpointStore(ICheckpointStore inner, CheckpointMetrics metrics, SnapshotCounts snapshots)

@@ -1,9 +1,9 @@
 using Keva.Journal;
 using Keva.Journal.Events;
-using Keva.Node.Platform.Telemetry.Tracing;
+using Keva.Node.Telemetry.Tracing;
 using Keva.Raft;
 
-namespace Keva.Node.Platform.Telemetry.Measuring;
+namespace Keva.Node.Telemetry.Measuring;
 
 /// <summary>Measures the journal's transactions, and ends the trace span of each write once the write is durable.</summary>
 internal sealed class MeasuredJournalEvents(IJournalEvents inner, JournalLatency latency, JournalSpans spans) : IJournalEvents

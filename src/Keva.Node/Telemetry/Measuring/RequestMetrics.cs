@@ -4,7 +4,7 @@ using System.Diagnostics.Metrics;
 using System.Globalization;
 using Keva.Node.Base;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Telemetry.Measuring;
 
 /// <summary>
 /// Counts requests and measures their duration. A request lasts from the arrival of its headers until the node begins to answer. The

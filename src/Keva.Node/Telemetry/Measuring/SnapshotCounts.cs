@@ -1,4 +1,4 @@
-namespace Keva.Node.Platform.Telemetry.Measuring;
+namespace Keva.Node.Telemetry.Measuring;
 
 /// <summary>Counts the snapshots that this node sends and receives. Thread-safe.</summary>
 internal sealed class SnapshotCounts

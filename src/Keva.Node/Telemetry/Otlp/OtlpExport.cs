@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
-using Keva.Node.Hosting;
-using Keva.Node.Telemetry.Tracing;
+using Keva.Node.Base;
+using Keva.Node.Base.Tracing;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
@@ -9,7 +9,7 @@ using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 
-namespace Keva.Node.Platform.Telemetry.Otlp;
+namespace Keva.Node.Telemetry.Otlp;
 
 /// <summary>Sends metrics and traces to the address in <c>telemetry.otlp-endpoint</c>, with OpenTelemetry's protocol over HTTP.</summary>
 internal sealed class OtlpExport : IAsyncDisposable

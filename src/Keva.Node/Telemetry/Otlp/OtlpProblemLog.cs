@@ -3,7 +3,7 @@ using System.Globalization;
 using Keva.Node.Base;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Platform.Telemetry.Otlp;
+namespace Keva.Node.Telemetry.Otlp;
 
 /// <summary>
 /// Logs that telemetry could not be sent. The exporter drops such telemetry and reports this only to listeners of its event source. Without

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 
-namespace Keva.Node.Platform.Telemetry.Prometheus;
+namespace Keva.Node.Telemetry.Prometheus;
 
 /// <summary>The series of one instrument. Decides how a measurement changes a series.</summary>
 internal sealed class InstrumentSeries

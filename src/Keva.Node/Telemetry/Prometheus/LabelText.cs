@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Keva.Node.Platform.Telemetry.Prometheus;
+namespace Keva.Node.Telemetry.Prometheus;
 
 /// <summary>Writes tags as labels in Prometheus' format: <c>method="GET",code="200"</c>.</summary>
 internal static class LabelText

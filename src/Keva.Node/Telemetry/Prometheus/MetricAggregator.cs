@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 
-namespace Keva.Node.Platform.Telemetry.Prometheus;
+namespace Keva.Node.Telemetry.Prometheus;
 
 /// <summary>
 /// Listens to meters and adds up their measurements. Observable instruments are read only when somebody collects the metrics, and cost

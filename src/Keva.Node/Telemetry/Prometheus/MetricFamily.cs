@@ -1,4 +1,4 @@
-namespace Keva.Node.Platform.Telemetry.Prometheus;
+namespace Keva.Node.Telemetry.Prometheus;
 
 /// <summary>The type of a metric, in Prometheus' terms.</summary>
 internal enum MetricType

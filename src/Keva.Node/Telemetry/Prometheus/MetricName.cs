@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Text;
 
-namespace Keva.Node.Platform.Telemetry.Prometheus;
+namespace Keva.Node.Telemetry.Prometheus;
 
 /// <summary>
 /// Converts the names of metrics and labels to names that Prometheus accepts. Keva's own instruments already have such names. The names of

@@ -1,4 +1,4 @@
-namespace Keva.Node.Platform.Telemetry.Prometheus;
+namespace Keva.Node.Telemetry.Prometheus;
 
 /// <summary>The values of one instrument for one set of tags. Any thread may record values.</summary>
 internal sealed class MetricSeries

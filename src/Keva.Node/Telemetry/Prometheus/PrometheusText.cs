@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 
-namespace Keva.Node.Platform.Telemetry.Prometheus;
+namespace Keva.Node.Telemetry.Prometheus;
 
 /// <summary>Writes metrics in Prometheus' text format, version 0.0.4.</summary>
 internal static class PrometheusText

@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace Keva.Node.Platform.Telemetry.Prometheus;
+namespace Keva.Node.Telemetry.Prometheus;
 
 /// <summary>
 /// Counts values in fixed buckets. Recording a value takes no lock and allocates nothing: each processor counts in a stripe of its own, and

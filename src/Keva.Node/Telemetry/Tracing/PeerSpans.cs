@@ -1,10 +1,11 @@
 using System.Diagnostics;
-using Keva.Node.Remoting;
-using Keva.Node.Telemetry.Tracing;
+using Keva.Node.Base.Tracing;
+using Keva.Node.Contracts;
+using Keva.Node.Transport;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Telemetry.Tracing;
+namespace Keva.Node.Telemetry.Tracing;
 
 /// <summary>
 /// Traces the messages to other nodes. The span of an entry ends when the peer has the entry on its disk. The span of a forwarded proposal

@@ -2,11 +2,11 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Keva.Journal;
 using Keva.Journal.Events;
-using Keva.Node.Telemetry.Tracing;
+using Keva.Node.Base.Tracing;
 using Keva.Raft;
 using Keva.Raft.Log;
 
-namespace Keva.Node.Platform.Telemetry.Tracing;
+namespace Keva.Node.Telemetry.Tracing;
 
 /// <summary>Traces writes from the moment when the journal receives them until they are durable.</summary>
 internal sealed class JournalSpans(TracedWrites writes)

@@ -1,7 +1,6 @@
 using Keva.Node.Base.Text;
-using Keva.Node.Telemetry.Warnings;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns if a Raft group blocks the transactions that span groups.</summary>
 internal sealed class BlockedRoundsRule : IWarningRule

@@ -1,9 +1,8 @@
 using Keva.Api;
 using Keva.Node.Health;
-using Keva.Node.Remoting;
-using Keva.Node.Telemetry.Warnings;
+using Keva.Node.Transport;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns while this node reaches a member through a relay.</summary>
 internal sealed class BrokenLinkRule(PeerTraffic traffic) : IWarningRule

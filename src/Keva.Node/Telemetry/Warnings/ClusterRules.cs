@@ -1,9 +1,8 @@
 using Keva.Node.Gateway;
 using Keva.Node.Health;
-using Keva.Node.Telemetry.Warnings;
 using Keva.Raft;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns if a member does not answer.</summary>
 internal sealed class MissingMemberRule : IWarningRule

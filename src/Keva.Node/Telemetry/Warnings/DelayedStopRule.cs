@@ -1,6 +1,4 @@
-using Keva.Node.Telemetry.Warnings;
-
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns if a supervisor has been waiting for this node's stop permit for a while.</summary>
 internal sealed class DelayedStopRule : IWarningRule

@@ -1,9 +1,8 @@
 using System.Globalization;
 using Keva.Journal.Directories;
 using Keva.Node.Base.Text;
-using Keva.Node.Telemetry.Warnings;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns if the disk takes long to make data durable, because every write of a user waits for it.</summary>
 /// <param name="slow">The shortest duration that counts as slow.</param>

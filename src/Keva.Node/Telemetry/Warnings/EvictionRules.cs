@@ -1,9 +1,8 @@
 using System.Text;
 using Keva.Node.Base.Text;
-using Keva.Node.Platform.Memory;
-using Keva.Node.Telemetry.Warnings;
+using Keva.Node.Memory;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns if <c>store.evict-prefixes</c> probably does not say what the operator means.</summary>
 internal sealed class EvictPrefixRule : IWarningRule

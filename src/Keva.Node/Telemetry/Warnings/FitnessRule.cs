@@ -1,6 +1,4 @@
-using Keva.Node.Telemetry.Warnings;
-
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns if a member has measured a fault that its peers do not have. Every node warns: the member may be unable to.</summary>
 internal sealed class FitnessRule : IWarningRule

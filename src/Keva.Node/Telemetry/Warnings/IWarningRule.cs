@@ -1,6 +1,4 @@
-using Keva.Node.Telemetry.Warnings;
-
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Detects one kind of problem. The node evaluates each rule once a second. A rule may keep state between evaluations.</summary>
 internal interface IWarningRule

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
 using Keva.Node.Base.Text;
-using Keva.Node.Telemetry.Warnings;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns if <c>membership.leader-zones</c> has no effect, most often because of a typing error.</summary>
 internal sealed class LeaderZoneRule(ImmutableArray<string> leaderZones) : IWarningRule

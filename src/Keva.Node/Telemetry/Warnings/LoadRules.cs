@@ -1,9 +1,8 @@
 using System.Globalization;
 using Keva.Node.Base.Text;
-using Keva.Node.Platform.Telemetry.Instruments;
-using Keva.Node.Telemetry.Warnings;
+using Keva.Node.Telemetry.Instruments;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns if the mailbox of an actor holds too many messages for a while.</summary>
 /// <param name="limit">The number of messages that counts as too many.</param>
@@ -130,7 +129,7 @@ internal sealed class ClockSkewRule : IWarningRule
     public Finding? Evaluate(NodeMeasurements measurements)
     {
         var difference = measurements.WallClock - (measurements.LogTime ?? measurements.WallClock);
-        return condition.Update(difference.Duration() >= Consensus.LogTime.Tolerance, measurements.Now) < Timeout
+        return condition.Update(difference.Duration() >= Contracts.LogTime.Tolerance, measurements.Now) < Timeout
             ? null
             : new Finding(
                 string.Create(

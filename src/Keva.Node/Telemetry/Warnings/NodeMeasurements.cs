@@ -1,18 +1,16 @@
 using Keva.Api;
 using Keva.Journal;
-using Keva.Node.Consensus;
 using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
-using Keva.Node.Platform.Memory;
-using Keva.Node.Platform.Security;
-using Keva.Node.Platform.Telemetry.Measuring;
-using Keva.Node.Platform.Usage;
-using Keva.Node.Telemetry.Warnings;
+using Keva.Node.Memory;
+using Keva.Node.Memory.Usage;
+using Keva.Node.Security;
+using Keva.Node.Telemetry.Measuring;
 using Keva.Raft.Messages;
 using Keva.Store.Layouts;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>The state of a node at one moment. The rules for warnings check it.</summary>
 /// <param name="Now">Monotonic time.</param>

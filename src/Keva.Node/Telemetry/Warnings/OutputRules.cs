@@ -1,7 +1,6 @@
 using System.Globalization;
-using Keva.Node.Telemetry.Warnings;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns if the node's log takes no lines, or has lost some.</summary>
 internal sealed class BlockedLogRule : IWarningRule

@@ -1,6 +1,4 @@
-using Keva.Node.Telemetry.Warnings;
-
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns if this node is in quarantine.</summary>
 internal sealed class QuarantineRule : IWarningRule

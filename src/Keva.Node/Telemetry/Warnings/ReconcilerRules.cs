@@ -1,6 +1,4 @@
-using Keva.Node.Telemetry.Warnings;
-
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns if the desired state cannot be read or reached.</summary>
 internal sealed class DesiredStateRule : IWarningRule

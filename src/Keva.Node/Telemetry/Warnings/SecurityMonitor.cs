@@ -1,12 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
 using Keva.Node.Base.Network;
-using Keva.Node.Configuration;
-using Keva.Node.Platform.Admission;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
+using Keva.Node.Security.Admission;
 using Keva.Node.Security.Tls;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Reports the state of the node's TLS to the rules for warnings.</summary>
 /// <param name="certificates">The node's certificate; null without TLS.</param>

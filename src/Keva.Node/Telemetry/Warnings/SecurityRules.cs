@@ -1,10 +1,9 @@
 using System.Globalization;
 using System.Net;
 using Keva.Node.Base.Text;
-using Keva.Node.Platform.Security;
-using Keva.Node.Telemetry.Warnings;
+using Keva.Node.Security;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>The state of the node's TLS.</summary>
 /// <param name="ExposedAddress">An address at which other machines reach the node without TLS; null if there is none.</param>
@@ -21,7 +20,7 @@ internal sealed record SecurityMeasurements(
     /// <summary>An address at which other machines reach the node only with TLS; null if there is none.</summary>
     public string? SecuredAddress { get; init; }
 
-    /// <inheritdoc cref="Admission.AddressAdmission.Refused"/>
+    /// <inheritdoc cref="Security.Admission.AddressAdmission.Refused"/>
     public IReadOnlyList<IPAddress> Refused { get; init; } = [];
 }
 

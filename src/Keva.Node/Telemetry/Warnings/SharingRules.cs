@@ -1,10 +1,9 @@
 using System.Globalization;
 using Keva.Node.Base.Text;
-using Keva.Node.Platform.Memory;
-using Keva.Node.Platform.Usage;
-using Keva.Node.Telemetry.Warnings;
+using Keva.Node.Memory;
+using Keva.Node.Memory.Usage;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns before the node's clients reach a limit that they share, and names the caller that holds most.</summary>
 internal sealed class SharedLimitRule : IWarningRule

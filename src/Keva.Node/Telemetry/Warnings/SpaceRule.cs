@@ -1,8 +1,7 @@
 using Keva.Node.Base.Text;
 using Keva.Node.Health;
-using Keva.Node.Telemetry.Warnings;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns if a space lacks a replica, or accepts no writes. Every node checks all spaces.</summary>
 internal sealed class SpaceRule : IWarningRule

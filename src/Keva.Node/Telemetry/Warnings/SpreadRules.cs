@@ -1,10 +1,9 @@
 using Keva.Api;
 using Keva.Node.Base.Text;
-using Keva.Node.Telemetry.Warnings;
-using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns if keys should move between Raft groups, but cannot.</summary>
 internal sealed class MoveRule : IWarningRule

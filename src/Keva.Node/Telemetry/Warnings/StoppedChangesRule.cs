@@ -1,7 +1,6 @@
 using Keva.Node.Base.Text;
-using Keva.Node.Telemetry.Warnings;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns if the node's changes no longer reach its backup directory.</summary>
 internal sealed class StoppedChangesRule : IWarningRule

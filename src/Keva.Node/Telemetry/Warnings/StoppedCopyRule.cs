@@ -1,7 +1,6 @@
 using Keva.Node.Base.Text;
-using Keva.Node.Telemetry.Warnings;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns if a follower's copy of the backups is too old, or if the follower reports a failure.</summary>
 internal sealed class StoppedCopyRule : IWarningRule

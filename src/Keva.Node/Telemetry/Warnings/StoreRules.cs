@@ -2,11 +2,9 @@ using System.Globalization;
 using Keva.Api;
 using Keva.Node.Base.Text;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Memory;
-using Keva.Node.Telemetry.Warnings;
-using Keva.Raft.Messages;
+using Keva.Node.Memory;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns before the node's data reaches its limit.</summary>
 internal sealed class FillingStoreRule : IWarningRule

@@ -2,7 +2,7 @@ using Keva.Node.Base;
 using Keva.Node.Dispatch;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>
 /// Checks the node for problems once a second, and passes the findings to the <see cref="WarningRegistry"/>. This class has a thread of its

@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
 using Keva.Node.Base;
-using Keva.Node.Telemetry.Warnings;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>
 /// The active warnings. The registry logs a warning when its problem appears. It logs the end of the warning only after the problem has

@@ -1,8 +1,7 @@
 using Keva.Node.Base.Text;
 using Keva.Node.Gateway;
-using Keva.Node.Telemetry.Warnings;
 
-namespace Keva.Node.Platform.Telemetry.Warnings;
+namespace Keva.Node.Telemetry.Warnings;
 
 /// <summary>Warns if the failure of one zone would stop the main Raft group, although there are enough zones to prevent it.</summary>
 internal sealed class ZoneRule : IWarningRule

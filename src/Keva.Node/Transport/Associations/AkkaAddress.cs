@@ -2,7 +2,7 @@ using System.Globalization;
 using Akka.Actor;
 using Keva.Raft;
 
-namespace Keva.Node.Platform.Remoting.Associations;
+namespace Keva.Node.Transport.Associations;
 
 /// <summary>
 /// The address of a node in Akka.Remote. It contains the node's name and id, and not its network address. Akka drops a message unless the

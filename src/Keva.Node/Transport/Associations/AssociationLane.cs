@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Remote.Transport;
-using Keva.Node.Platform.Remoting.Tcp;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport.Tcp;
 
-namespace Keva.Node.Platform.Remoting.Associations;
+namespace Keva.Node.Transport.Associations;
 
 /// <summary>
 /// A lane: the connections to other nodes that carry one kind of traffic (see <see cref="PeerLane"/>). To Akka.Remote, each lane is a

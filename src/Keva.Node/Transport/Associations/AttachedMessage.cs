@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
-using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Transport.Codec;
 using Keva.Raft;
 
-namespace Keva.Node.Platform.Remoting.Associations;
+namespace Keva.Node.Transport.Associations;
 
 /// <summary>
 /// A message whose long tail has gone ahead on the same lane, in a frame of its own: the attachment. Akka.Remote copies a message into a

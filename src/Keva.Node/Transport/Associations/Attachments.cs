@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Keva.Node.Platform.Remoting.Associations;
+namespace Keva.Node.Transport.Associations;
 
 /// <param name="Number">The attachment's position among those of its lane, from 1.</param>
 internal readonly record struct AttachmentId(ulong Lane, long Number);

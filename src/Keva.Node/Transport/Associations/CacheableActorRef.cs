@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Actor.Internal;
 using Akka.Dispatch.SysMsg;
 
-namespace Keva.Node.Platform.Remoting.Associations;
+namespace Keva.Node.Transport.Associations;
 
 /// <summary>
 /// A local reference without an actor, like a <see cref="MinimalActorRef"/>. Akka.Remote never caches the path of a minimal reference, and

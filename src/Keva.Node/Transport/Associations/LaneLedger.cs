@@ -1,4 +1,4 @@
-namespace Keva.Node.Platform.Remoting.Associations;
+namespace Keva.Node.Transport.Associations;
 
 /// <summary>
 /// Counts the payloads at one end of a lane, and keeps each sent payload until the other end acknowledges it. So the lane can move to

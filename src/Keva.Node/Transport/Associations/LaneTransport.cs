@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote.Transport;
 
-namespace Keva.Node.Platform.Remoting.Associations;
+namespace Keva.Node.Transport.Associations;
 
 /// <summary>Gives each transport of Akka.Remote access to its <see cref="AssociationLane"/>.</summary>
 /// <param name="lanes">The lanes, by scheme.</param>
@@ -15,7 +15,7 @@ internal sealed class RemotingSetup(IReadOnlyDictionary<string, AssociationLane>
 /// Makes an <see cref="AssociationLane"/> a transport of Akka.Remote. Akka creates one for each entry of
 /// <c>akka.remote.enabled-transports</c>.
 /// </summary>
-internal sealed class LaneTransport : Transport
+internal sealed class LaneTransport : Akka.Remote.Transport.Transport
 {
     private readonly AssociationLane lane;
 

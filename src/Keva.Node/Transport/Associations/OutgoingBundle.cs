@@ -1,7 +1,7 @@
-using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Transport.Codec;
 using Keva.Raft;
 
-namespace Keva.Node.Platform.Remoting.Associations;
+namespace Keva.Node.Transport.Associations;
 
 /// <summary>
 /// Messages for another node that pass through Akka.Remote as one. Messages of any group can join until Akka serializes the bundle. So

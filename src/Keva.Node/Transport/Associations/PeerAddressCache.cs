@@ -2,11 +2,11 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Keva.Node.Base.Network;
-using Keva.Node.Platform.Remoting.Links;
-using Keva.Node.Platform.Remoting.Tcp;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport.Links;
+using Keva.Node.Transport.Tcp;
 
-namespace Keva.Node.Platform.Remoting.Associations;
+namespace Keva.Node.Transport.Associations;
 
 /// <summary>
 /// Remembers at which network address each node answered last. Akka.Remote addresses nodes by identity only, so when Akka asks for a

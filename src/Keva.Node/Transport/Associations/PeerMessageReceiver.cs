@@ -1,7 +1,6 @@
 using Akka.Actor;
-using Keva.Node.Remoting;
 
-namespace Keva.Node.Platform.Remoting.Associations;
+namespace Keva.Node.Transport.Associations;
 
 /// <summary>
 /// Receives the messages for this node. It is not an actor, because an actor would add one more pass through a mailbox to each message.

@@ -2,11 +2,11 @@ using System.Buffers.Binary;
 using System.Globalization;
 using Akka.Actor;
 using Akka.Serialization;
-using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Transport.Codec;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Remoting.Associations;
+namespace Keva.Node.Transport.Associations;
 
 /// <summary>What the receiving node gets: either the decoded message, or the reason why the message cannot be read.</summary>
 internal sealed record IncomingPeerMessage(NodeId From, GroupId Group, RaftMessage? Message, string Problem);

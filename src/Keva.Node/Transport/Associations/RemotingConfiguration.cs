@@ -1,6 +1,6 @@
 using Akka.Configuration;
 
-namespace Keva.Node.Platform.Remoting.Associations;
+namespace Keva.Node.Transport.Associations;
 
 /// <summary>Makes Akka.Remote use the <see cref="AssociationLane"/>s of a node. Users cannot change these settings.</summary>
 internal static class RemotingConfiguration

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Threading.Tasks.Sources;
 using Keva.Node.Dispatch;
 
-namespace Keva.Node.Platform.Remoting.Associations;
+namespace Keva.Node.Transport.Associations;
 
 /// <summary>
 /// A queue of payloads that are waiting to be sent. Many threads may add payloads; one reader takes them. When an actor adds a payload, the

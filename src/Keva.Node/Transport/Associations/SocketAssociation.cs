@@ -3,12 +3,12 @@ using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 using Keva.Node.Base.Network;
+using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
-using Keva.Node.Platform.Remoting.Framing;
-using Keva.Node.Platform.Remoting.Tcp;
-using Keva.Node.Remoting;
+using Keva.Node.Transport.Framing;
+using Keva.Node.Transport.Tcp;
 
-namespace Keva.Node.Platform.Remoting.Associations;
+namespace Keva.Node.Transport.Associations;
 
 /// <summary>How an association ended.</summary>
 /// <param name="Reason">The reason, for people to read.</param>

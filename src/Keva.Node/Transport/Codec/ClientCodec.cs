@@ -1,6 +1,6 @@
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Remoting.Codec;
+namespace Keva.Node.Transport.Codec;
 
 /// <summary>
 /// Encodes and decodes the messages that a node sends on behalf of a client: read index requests, forwarded client requests, the

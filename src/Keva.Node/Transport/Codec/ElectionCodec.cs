@@ -1,7 +1,7 @@
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Remoting.Codec;
+namespace Keva.Node.Transport.Codec;
 
 /// <summary>Encodes and decodes the messages that elect a leader.</summary>
 internal static class ElectionCodec

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace Keva.Node.Platform.Remoting.Codec;
+namespace Keva.Node.Transport.Codec;
 
 /// <summary>
 /// A message between nodes in its protobuf form. The large data in the field <c>tail</c> is not copied until the message is written.

@@ -4,7 +4,7 @@ using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Platform.Remoting.Codec;
+namespace Keva.Node.Transport.Codec;
 
 /// <summary>
 /// Converts the numbers of one message into the types of the Raft core, and remembers the first problem. The caller builds its message from

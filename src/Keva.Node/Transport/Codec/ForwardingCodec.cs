@@ -1,9 +1,9 @@
 using Google.Protobuf.Collections;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Remoting.Codec;
+namespace Keva.Node.Transport.Codec;
 
 /// <summary>Encodes and decodes the messages about forwarded proposals.</summary>
 internal static class ForwardingCodec

@@ -2,14 +2,14 @@ using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
 using Keva.Node.Base;
 using Keva.Node.Base.Text;
-using Keva.Node.Platform.Remoting.Tcp;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
 using Keva.Node.Security.Tls;
+using Keva.Node.Transport.Tcp;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Platform.Remoting.Codec;
+namespace Keva.Node.Transport.Codec;
 
 /// <summary>
 /// Encodes and decodes the messages that nodes exchange before they agree on a protocol version: the handshake, and the refusal with its

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Remoting.Codec;
+namespace Keva.Node.Transport.Codec;
 
 /// <summary>Encodes and decodes the health reports that nodes exchange.</summary>
 internal static class HealthCodec

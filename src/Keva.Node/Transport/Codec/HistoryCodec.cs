@@ -3,7 +3,7 @@ using Keva.Raft;
 using Keva.Raft.History;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Remoting.Codec;
+namespace Keva.Node.Transport.Codec;
 
 /// <summary>Encodes and decodes the messages about old directories and differing histories.</summary>
 internal static class HistoryCodec

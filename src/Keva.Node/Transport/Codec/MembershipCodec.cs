@@ -5,7 +5,7 @@ using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Remoting.Codec;
+namespace Keva.Node.Transport.Codec;
 
 /// <summary>Encodes and decodes the requests to change the members or the leader.</summary>
 internal static class MembershipCodec

@@ -3,9 +3,9 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Google.Protobuf;
 using Keva.Raft.Messages;
-using static Keva.Node.Platform.Remoting.Codec.PeerMessageType;
+using static Keva.Node.Transport.Codec.PeerMessageType;
 
-namespace Keva.Node.Platform.Remoting.Codec;
+namespace Keva.Node.Transport.Codec;
 
 /// <summary>
 /// Encodes and decodes Raft messages (<c>peer.proto</c>, docs/development/PROTOCOL.md). Decoding is strict: a decoded message is complete,

@@ -2,7 +2,7 @@ using System.Buffers;
 using Google.Protobuf;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Remoting.Codec;
+namespace Keva.Node.Transport.Codec;
 
 /// <summary>A row of <see cref="PeerMessageCodec.Types"/>: how one kind of message goes over the wire.</summary>
 internal abstract class PeerMessageType(byte number, Type record)

@@ -2,7 +2,7 @@ using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Remoting.Codec;
+namespace Keva.Node.Transport.Codec;
 
 /// <summary>Encodes and decodes heartbeats, and the messages that replicate the log.</summary>
 internal static class ReplicationCodec

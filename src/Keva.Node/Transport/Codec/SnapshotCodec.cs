@@ -2,7 +2,7 @@ using Google.Protobuf;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Remoting.Codec;
+namespace Keva.Node.Transport.Codec;
 
 /// <summary>Encodes and decodes the messages that send a snapshot to a follower.</summary>
 internal static class SnapshotCodec

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace Keva.Node.Platform.Remoting.Codec;
+namespace Keva.Node.Transport.Codec;
 
 /// <summary>
 /// Writes and reads the field <c>tail</c> (number 15, bytes) of a protobuf message by hand, because the protobuf library would copy the

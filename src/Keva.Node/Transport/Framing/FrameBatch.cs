@@ -1,9 +1,8 @@
 using System.Buffers;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using Keva.Node.Remoting;
 
-namespace Keva.Node.Platform.Remoting.Framing;
+namespace Keva.Node.Transport.Framing;
 
 /// <summary>
 /// A batch of frames that go to the socket in one call. Small frames are copied into one pooled buffer. Large bodies are not copied: the

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Keva.Journal.Storage;
 
-namespace Keva.Node.Platform.Remoting.Framing;
+namespace Keva.Node.Transport.Framing;
 
 /// <summary>
 /// The header in front of each frame's body. Little endian:

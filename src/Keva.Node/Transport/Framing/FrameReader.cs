@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
-using Keva.Node.Remoting;
+using Keva.Node.Base.Network;
 
-namespace Keva.Node.Platform.Remoting.Framing;
+namespace Keva.Node.Transport.Framing;
 
 /// <summary>
 /// The result of reading from a connection: a frame, the orderly end of the connection between two frames, or a problem.

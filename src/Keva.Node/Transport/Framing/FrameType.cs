@@ -1,4 +1,4 @@
-namespace Keva.Node.Platform.Remoting.Framing;
+namespace Keva.Node.Transport.Framing;
 
 /// <summary>The type of a frame's body. These numbers are part of the protocol and never change their meaning.</summary>
 internal enum FrameType : byte

@@ -1,12 +1,12 @@
 using System.Collections.Concurrent;
+using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
-using Keva.Node.Platform.Remoting.Associations;
-using Keva.Node.Platform.Remoting.Framing;
-using Keva.Node.Platform.Remoting.Tcp;
-using Keva.Node.Remoting;
+using Keva.Node.Transport.Associations;
+using Keva.Node.Transport.Framing;
+using Keva.Node.Transport.Tcp;
 using Keva.Raft;
 
-namespace Keva.Node.Platform.Remoting.Links;
+namespace Keva.Node.Transport.Links;
 
 /// <summary>Serves each connection that another node has opened, according to its purpose, and acknowledges what arrives.</summary>
 internal sealed class InboundLinks(

@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
 using Keva.Node.Base.Network;
-using Keva.Node.Platform.Remoting.Associations;
-using Keva.Node.Platform.Remoting.Tcp;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport.Associations;
+using Keva.Node.Transport.Tcp;
 using Keva.Raft;
 
-namespace Keva.Node.Platform.Remoting.Links;
+namespace Keva.Node.Transport.Links;
 
 /// <summary>
 /// Opens this node's lanes, and keeps the lanes to each member on the route that the member's <see cref="RoutePolicy"/> chooses.

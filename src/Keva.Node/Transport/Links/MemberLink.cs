@@ -1,7 +1,7 @@
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
 using Keva.Raft;
 
-namespace Keva.Node.Platform.Remoting.Links;
+namespace Keva.Node.Transport.Links;
 
 /// <summary>This node's lanes to one other member, and their route. The lock of <see cref="LinkMonitor"/> protects it.</summary>
 internal sealed class MemberLink(PeerTarget member, RoutePolicy policy)

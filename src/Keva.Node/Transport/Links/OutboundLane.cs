@@ -1,7 +1,7 @@
-using Keva.Node.Platform.Remoting.Associations;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport.Associations;
 
-namespace Keva.Node.Platform.Remoting.Links;
+namespace Keva.Node.Transport.Links;
 
 /// <summary>An open lane that this node has dialled. The lock of <see cref="LinkMonitor"/> protects it.</summary>
 internal sealed class OutboundLane(PeerLane name, SocketAssociation association)

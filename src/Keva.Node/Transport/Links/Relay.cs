@@ -1,9 +1,10 @@
 using System.Net.Sockets;
-using Keva.Node.Platform.Remoting.Tcp;
-using Keva.Node.Remoting;
+using Keva.Node.Base.Network;
+using Keva.Node.Contracts;
+using Keva.Node.Transport.Tcp;
 using Keva.Raft;
 
-namespace Keva.Node.Platform.Remoting.Links;
+namespace Keva.Node.Transport.Links;
 
 /// <summary>
 /// Copies bytes between two members whose own link is broken. Their greetings and their TLS run end to end inside such a splice. The

@@ -1,10 +1,10 @@
 using Keva.Node.Base.Network;
-using Keva.Node.Platform.Remoting.Framing;
-using Keva.Node.Platform.Remoting.Tcp;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport.Framing;
+using Keva.Node.Transport.Tcp;
 using Keva.Raft;
 
-namespace Keva.Node.Platform.Remoting.Links;
+namespace Keva.Node.Transport.Links;
 
 /// <summary>The way to a peer.</summary>
 /// <param name="Peer">None if the peer is not a member.</param>

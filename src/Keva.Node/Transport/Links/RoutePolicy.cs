@@ -1,6 +1,6 @@
 using Keva.Raft;
 
-namespace Keva.Node.Platform.Remoting.Links;
+namespace Keva.Node.Transport.Links;
 
 /// <summary>An attempt to send a large frame to the peer and back, on a new connection.</summary>
 /// <param name="Relay">The member to go through; none for the direct link.</param>

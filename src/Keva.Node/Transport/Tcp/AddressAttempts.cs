@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Keva.Node.Platform.Remoting.Tcp;
+namespace Keva.Node.Transport.Tcp;
 
 /// <summary>
 /// Tries the addresses of a host until one answers. If an address refuses the connection, the next one is tried at once. If an address is

@@ -1,6 +1,6 @@
 using Keva.Raft;
 
-namespace Keva.Node.Platform.Remoting.Tcp;
+namespace Keva.Node.Transport.Tcp;
 
 /// <summary>What follows the greetings on a connection. These numbers are part of the protocol.</summary>
 internal enum PurposeKind

@@ -1,7 +1,7 @@
-using Keva.Node.Platform.Remoting.Framing;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport.Framing;
 
-namespace Keva.Node.Platform.Remoting.Tcp;
+namespace Keva.Node.Transport.Tcp;
 
 /// <summary>A connection on which both sides have exchanged handshakes. The receiver of this object owns it.</summary>
 /// <param name="Channel">The connection.</param>

@@ -1,14 +1,14 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Keva.Node.Base.Network;
-using Keva.Node.Platform.Remoting.Associations;
-using Keva.Node.Platform.Remoting.Codec;
-using Keva.Node.Platform.Remoting.Framing;
-using Keva.Node.Platform.Remoting.Links;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport.Associations;
+using Keva.Node.Transport.Codec;
+using Keva.Node.Transport.Framing;
+using Keva.Node.Transport.Links;
 using Keva.Serf.Wire;
 
-namespace Keva.Node.Platform.Remoting.Tcp;
+namespace Keva.Node.Transport.Tcp;
 
 /// <summary>
 /// A connection that another program opened to this node. The program's first frame must be its greeting, which must be small and must

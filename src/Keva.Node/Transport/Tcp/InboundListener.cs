@@ -1,10 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using Keva.Node.Base.Network;
-using Keva.Node.Platform.Remoting.Links;
-using Keva.Node.Remoting;
+using Keva.Node.Transport.Links;
 
-namespace Keva.Node.Platform.Remoting.Tcp;
+namespace Keva.Node.Transport.Tcp;
 
 /// <summary>
 /// Accepts connections and limits their number. One lock protects the lists of connections. It is held only for a few instructions.

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Keva.Node.Base.Network;
 
-namespace Keva.Node.Platform.Remoting.Tcp;
+namespace Keva.Node.Transport.Tcp;
 
 /// <summary>Binds a host and a port from the settings.</summary>
 internal static class ListeningSockets

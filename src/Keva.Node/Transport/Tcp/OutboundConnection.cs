@@ -1,13 +1,13 @@
 using Akka.Actor;
 using Keva.Node.Base.Network;
-using Keva.Node.Platform.Remoting.Associations;
-using Keva.Node.Platform.Remoting.Codec;
-using Keva.Node.Platform.Remoting.Links;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport.Associations;
+using Keva.Node.Transport.Codec;
+using Keva.Node.Transport.Links;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Platform.Remoting.Tcp;
+namespace Keva.Node.Transport.Tcp;
 
 /// <summary>
 /// A connection that this node opens. After both sides have exchanged handshakes, Akka.Remote uses the connection to send messages to the

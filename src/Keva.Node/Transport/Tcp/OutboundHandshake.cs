@@ -1,11 +1,11 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Keva.Node.Base.Network;
-using Keva.Node.Platform.Remoting.Codec;
-using Keva.Node.Platform.Remoting.Framing;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport.Codec;
+using Keva.Node.Transport.Framing;
 
-namespace Keva.Node.Platform.Remoting.Tcp;
+namespace Keva.Node.Transport.Tcp;
 
 /// <summary>Thrown if the other side is not a Keva node, or refuses to talk. The exception's message is a complete sentence.</summary>
 internal sealed class HandshakeException(string message) : IOException(message);

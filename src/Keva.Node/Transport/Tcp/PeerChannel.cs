@@ -1,10 +1,10 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
-using Keva.Node.Platform.Remoting.Framing;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
+using Keva.Node.Transport.Framing;
 
-namespace Keva.Node.Platform.Remoting.Tcp;
+namespace Keva.Node.Transport.Tcp;
 
 /// <summary>
 /// Carries the frames between two nodes, over the plain socket or over TLS. Without TLS, many buffers can be sent in one system call.

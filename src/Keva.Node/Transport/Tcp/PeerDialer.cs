@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Keva.Node.Base.Network;
 
-namespace Keva.Node.Platform.Remoting.Tcp;
+namespace Keva.Node.Transport.Tcp;
 
 /// <summary>Opens a TCP connection to an address from the settings, or from another node.</summary>
 internal static class PeerDialer

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Keva.Node.Platform.Remoting.Tcp;
+namespace Keva.Node.Transport.Tcp;
 
 /// <summary>
 /// Finds the IP addresses of a peer. After a peer has moved, name servers may give its old address, or none, for as long as they cache the

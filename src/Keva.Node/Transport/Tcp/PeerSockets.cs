@@ -1,8 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using Keva.Node.Remoting;
 
-namespace Keva.Node.Platform.Remoting.Tcp;
+namespace Keva.Node.Transport.Tcp;
 
 /// <summary>Sets options on the sockets between nodes, and names the other side in logs.</summary>
 internal static class PeerSockets

@@ -3,11 +3,10 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using Keva.Node.Platform.Security;
-using Keva.Node.Remoting;
-using Keva.Node.Security.Tls;
+using Keva.Node.Base.Network;
+using Keva.Node.Security;
 
-namespace Keva.Node.Platform.Remoting.Tcp;
+namespace Keva.Node.Transport.Tcp;
 
 /// <summary>
 /// TLS between nodes. The TLS handshake comes first, so Keva's own handshake (preface and greeting) is encrypted, too. Both sides present

@@ -1,5 +1,5 @@
 using Keva.Cluster.Tests.Harness;
-using Keva.Tests.Node.Platform.Telemetry;
+using Keva.Tests.Node.Telemetry;
 
 namespace Keva.Cluster.Tests.Released.Lists;
 

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using Keva.Node.Configuration.Hocon;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Routes.Keys;
 using Keva.Tests.Fuzzing.Engine;
 
 namespace Keva.Tests.Fuzzing.Grammars;

@@ -2,9 +2,8 @@ using System.Globalization;
 using System.Numerics;
 using System.Text;
 using System.Text.RegularExpressions;
-using Keva.Node.Configuration;
+using Keva.Node.Base.Network;
 using Keva.Node.Configuration.Hocon;
-using Keva.Node.Platform.Remoting.Tcp;
 using Keva.Tests.Fuzzing.Engine;
 
 namespace Keva.Tests.Fuzzing.Targets;

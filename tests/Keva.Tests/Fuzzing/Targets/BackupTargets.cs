@@ -1,11 +1,10 @@
 using System.Security.Cryptography;
 using System.Text;
-using Keva.Node.Copies;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Schedule;
 using Keva.Store.Backups;
 using Keva.Tests.Fuzzing.Engine;
-using Keva.Tests.Node.Placement.Backups;
+using Keva.Tests.Node.Backups.Files;
 
 namespace Keva.Tests.Fuzzing.Targets;
 

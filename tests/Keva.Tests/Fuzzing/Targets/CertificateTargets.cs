@@ -1,8 +1,8 @@
 using System.Text;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Node.Configuration;
-using Keva.Tests.Node.Platform.Security;
+using Keva.Tests.Node.Security;
 
 namespace Keva.Tests.Fuzzing.Targets;
 

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text;
-using Keva.Node.Copies;
-using Keva.Node.Recovery.Changes;
-using Keva.Node.Recovery.Moments;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Moments;
 using Keva.Store;
 using Keva.Store.Backups;
 using Keva.Store.Layouts;

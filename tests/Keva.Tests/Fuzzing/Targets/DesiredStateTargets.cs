@@ -1,8 +1,8 @@
 using System.IO.Compression;
 using System.Text;
 using Keva.Node.Configuration;
-using Keva.Node.Offline;
 using Keva.Node.Recovery.Repairs;
+using Keva.Node.Recovery.Replicas;
 using Keva.Node.Recovery.Unattended;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Node.Recovery;

@@ -4,7 +4,7 @@ using Grpc.Core;
 using Keva.Etcd.Calls;
 using Keva.Etcd.Transport;
 using Keva.Etcd.Wire;
-using Keva.Node.Service.Keys;
+using Keva.Node.Services.Keys;
 using Keva.Store;
 using Keva.Tests.Fuzzing.Engine;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using Keva.Api;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Following;
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Backups.Copies;
+using Keva.Node.Backups.Schedule;
+using Keva.Node.Backups.Transfer;
 using Keva.Tests.Fuzzing.Engine;
 
 namespace Keva.Tests.Fuzzing.Targets;

@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
 using Keva.Journal.Storage;
-using Keva.Node.Platform.Remoting.Codec;
-using Keva.Node.Platform.Remoting.Framing;
-using Keva.Node.Remoting;
+using Keva.Node.Transport;
+using Keva.Node.Transport.Codec;
+using Keva.Node.Transport.Framing;
 using Keva.Tests.Fuzzing.Engine;
-using Keva.Tests.Node.Platform.Remoting;
+using Keva.Tests.Node.Transport;
 
 namespace Keva.Tests.Fuzzing.Targets;
 

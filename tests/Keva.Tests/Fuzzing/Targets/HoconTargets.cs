@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
+using Keva.Node.Configuration.Providers;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Fuzzing.Grammars;
 using Keva.Tests.Node.Configuration.Hocon;

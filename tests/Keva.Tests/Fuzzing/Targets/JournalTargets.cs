@@ -61,7 +61,7 @@ internal static class JournalTargets
     private static IEnumerable<byte[]> LogStartCorpus() =>
     [
         new LogStart(1, HardState.Initial, Samples.ConfigurationOf(1)).Encode().ToArray(),
-        new LogStart(long.MaxValue, Samples.Vote(7, 2), Keva.Tests.Node.Platform.Remoting.Samples.Configuration).Encode().ToArray(),
+        new LogStart(long.MaxValue, Samples.Vote(7, 2), Keva.Tests.Node.Transport.Samples.Configuration).Encode().ToArray(),
     ];
 
     private static FuzzOutcome ReadLogStart(byte[] input, FuzzMeter meter)

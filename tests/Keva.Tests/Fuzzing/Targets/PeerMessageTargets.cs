@@ -1,10 +1,11 @@
 using Google.Protobuf;
-using Keva.Node.Platform.Remoting.Associations;
-using Keva.Node.Platform.Remoting.Codec;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport;
+using Keva.Node.Transport.Associations;
+using Keva.Node.Transport.Codec;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Fuzzing.Grammars;
-using Keva.Tests.Node.Platform.Remoting;
+using Keva.Tests.Node.Transport;
 
 namespace Keva.Tests.Fuzzing.Targets;
 
@@ -74,7 +75,7 @@ internal static class PeerMessageTargets
 
     /// <summary>A refusal long enough to be truncated. The cut may fall anywhere in a character of several bytes or UTF-16 units.</summary>
     private static byte[] LongRefusal(FuzzRandom random) =>
-        new Keva.Node.Platform.Remoting.Wire.Refusal
+        new Keva.Node.Transport.Wire.Refusal
         {
             Reason = new string('a', random.Below(4)) + string.Concat(Enumerable.Repeat("🗝", 600)),
         }

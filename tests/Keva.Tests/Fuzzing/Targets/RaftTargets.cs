@@ -5,8 +5,10 @@ using Keva.Raft.History;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Tests.Fuzzing.Engine;
+using Keva.Tests.Journal.Support;
+using Keva.Tests.Node.Transport;
 using JournalSamples = Keva.Tests.Journal.Support.Samples;
-using TransportSamples = Keva.Tests.Node.Platform.Remoting.Samples;
+using TransportSamples = Keva.Tests.Node.Transport.Samples;
 
 namespace Keva.Tests.Fuzzing.Targets;
 

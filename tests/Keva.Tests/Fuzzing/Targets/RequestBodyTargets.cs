@@ -1,11 +1,12 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Keva.Node.Fronts.Http.Answers;
-using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Platform.Usage;
-using Keva.Node.Service.Usage;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
+using Keva.Node.Memory.Usage;
+using Keva.Node.Services.Usage;
 using Keva.Tests.Fuzzing.Engine;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

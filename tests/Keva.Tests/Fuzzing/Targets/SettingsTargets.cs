@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using Keva.Node.Configuration;
+using Keva.Node.Hosting.Settings;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Fuzzing.Grammars;
 using Keva.Tests.Node.Configuration;

@@ -1,12 +1,13 @@
 using System.Text;
-using Keva.Node.Fronts.Http.Routes.Keys;
-using Keva.Node.Gateway;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Http.Routes.Keys;
+using Keva.Node.Placement.Counters;
 using Keva.Node.Recovery.Repairs;
 using Keva.Node.Routing.Forwarding;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Node.Placement.Moves;
 using Keva.Tests.Node.Routing.Forwarding;

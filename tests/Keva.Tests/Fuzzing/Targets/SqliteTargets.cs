@@ -3,7 +3,6 @@ using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Sqlite;
 using Keva.Node.Group.Checkpoints;
-using Keva.Node.State;
 using Keva.Raft.History;
 using Keva.Raft.Membership;
 using Keva.Store;

@@ -10,8 +10,9 @@ using Keva.Store.Commands;
 using Keva.Store.Ranges;
 using Keva.Store.Snapshots;
 using Keva.Tests.Fuzzing.Engine;
+using Keva.Tests.Node.Transport;
 using Keva.Tests.Store;
-using TransportSamples = Keva.Tests.Node.Platform.Remoting.Samples;
+using TransportSamples = Keva.Tests.Node.Transport.Samples;
 
 namespace Keva.Tests.Fuzzing.Targets;
 

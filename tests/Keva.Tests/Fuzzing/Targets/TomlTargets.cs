@@ -1,5 +1,6 @@
 using System.Text;
 using Keva.Node.Configuration;
+using Keva.Node.Configuration.Providers;
 using Keva.Node.Configuration.Toml;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Fuzzing.Grammars;

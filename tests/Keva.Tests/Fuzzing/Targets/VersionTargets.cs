@@ -1,6 +1,6 @@
 using System.Text;
-using Keva.Node.Fronts.Http.Routes.Keys;
 using Keva.Node.Gateway;
+using Keva.Node.Http.Routes.Keys;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Versions;

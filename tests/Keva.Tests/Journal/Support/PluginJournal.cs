@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Keva.Journal;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Journaling;
 using Keva.Raft;

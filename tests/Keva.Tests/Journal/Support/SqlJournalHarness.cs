@@ -4,7 +4,7 @@ using Keva.Journal.Sqlite;
 using Keva.Journal.Storage;
 using Keva.Node.Dispatch;
 using Keva.Node.Journaling;
-using Keva.Node.Platform.Journaling.Sql;
+using Keva.Node.Journaling.Sql;
 using Microsoft.Data.Sqlite;
 
 namespace Keva.Tests.Journal.Support;

@@ -1,6 +1,6 @@
 using System.Text;
 using Keva.Node.Base.Text;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Routes.Keys;
 
 namespace Keva.Tests.Node.Base;
 

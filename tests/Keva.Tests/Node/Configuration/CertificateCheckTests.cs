@@ -1,6 +1,6 @@
 using Keva.Node.Configuration;
 using Keva.Node.Hosting.Settings;
-using Keva.Tests.Node.Platform.Security;
+using Keva.Tests.Node.Security;
 
 namespace Keva.Tests.Node.Configuration;
 

@@ -1,4 +1,5 @@
 using Keva.Node.Configuration;
+using Keva.Node.Hosting.Settings;
 
 namespace Keva.Tests.Node.Configuration;
 

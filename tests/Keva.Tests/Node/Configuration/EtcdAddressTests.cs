@@ -1,5 +1,6 @@
 using Keva.Node.Configuration;
 using Keva.Node.Hosting;
+using Keva.Node.Hosting.Settings;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Keva.Tests.Node.Configuration;

@@ -1,5 +1,7 @@
 using System.Text;
+using Keva.Node.Base.Network;
 using Keva.Node.Configuration;
+using Keva.Node.Hosting.Settings;
 
 namespace Keva.Tests.Node.Configuration;
 

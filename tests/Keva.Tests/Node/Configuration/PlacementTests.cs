@@ -1,4 +1,6 @@
+using Keva.Node.Base.Network;
 using Keva.Node.Configuration;
+using Keva.Node.Hosting.Settings;
 
 namespace Keva.Tests.Node.Configuration;
 

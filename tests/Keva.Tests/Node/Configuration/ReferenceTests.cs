@@ -1,22 +1,23 @@
 using System.Reflection;
 using System.Text;
-using Keva.Node.Clustering;
+using Keva.Node.Backups.Schedule;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
 using Keva.Node.Configuration.Layers;
-using Keva.Node.Consensus;
 using Keva.Node.Dispatch;
-using Keva.Node.Gateway;
 using Keva.Node.Gossip;
+using Keva.Node.Group.Consensus;
+using Keva.Node.Group.State;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Http.Server;
 using Keva.Node.Journaling;
 using Keva.Node.Journaling.Sql;
 using Keva.Node.Membership;
-using Keva.Node.Recovery.Scheduled;
-using Keva.Node.Remoting;
-using Keva.Node.Security.Tls;
-using Keva.Node.State;
+using Keva.Node.Membership.Clustering;
+using Keva.Node.Security;
 using Keva.Node.Telemetry;
 using Keva.Node.Telemetry.Warnings;
+using Keva.Node.Transport;
 
 namespace Keva.Tests.Node.Configuration;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Keva.Node.Configuration;
 using Keva.Node.Gossip;
+using Keva.Node.Hosting.Settings;
 
 namespace Keva.Tests.Node.Configuration;
 

@@ -1,5 +1,6 @@
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
+using Keva.Node.Hosting.Settings;
 
 namespace Keva.Tests.Node.Configuration;
 

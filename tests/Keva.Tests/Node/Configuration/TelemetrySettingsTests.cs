@@ -1,4 +1,5 @@
 using Keva.Node.Configuration;
+using Keva.Node.Hosting.Settings;
 using Keva.Node.Telemetry;
 
 namespace Keva.Tests.Node.Configuration;

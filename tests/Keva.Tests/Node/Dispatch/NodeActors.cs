@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Keva.Node.Configuration;
 using Keva.Node.Hosting;
+using Keva.Node.Hosting.Settings;
 
 namespace Keva.Tests.Node.Dispatch;
 

@@ -1,7 +1,8 @@
-using Keva.Node.Fronts.Http.Answers;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Platform.Usage;
-using Keva.Node.Service.Usage;
+using Keva.Node.Dispatch;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Server;
+using Keva.Node.Memory.Usage;
+using Keva.Node.Services.Usage;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

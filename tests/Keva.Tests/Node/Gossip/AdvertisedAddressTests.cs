@@ -1,7 +1,7 @@
 using System.Net;
-using Keva.Node.Platform.Gossip.Sockets;
+using Keva.Node.Gossip.Sockets;
 
-namespace Keva.Tests.Node.Platform.Gossip;
+namespace Keva.Tests.Node.Gossip;
 
 public sealed class AdvertisedAddressTests
 {

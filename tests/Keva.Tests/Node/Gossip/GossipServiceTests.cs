@@ -1,15 +1,14 @@
 using System.Net;
 using Akka.Actor;
 using Akka.Hosting;
+using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
 using Keva.Node.Gossip;
 using Keva.Node.Gossip.Sockets;
-using Keva.Node.Platform.Gossip;
-using Keva.Node.Remoting;
 using Keva.Serf;
-using Keva.Tests.Node.Platform.Remoting;
+using Keva.Tests.Node.Transport;
 
-namespace Keva.Tests.Node.Platform.Gossip;
+namespace Keva.Tests.Node.Gossip;
 
 /// <summary>Operators' gossip requests, run against real nodes on real sockets.</summary>
 public sealed class GossipServiceTests : IAsyncLifetime

@@ -3,15 +3,18 @@ using System.Security.Cryptography;
 using System.Text;
 using Akka.Actor;
 using Keva.Node.Configuration;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Dispatch;
 using Keva.Node.Gossip;
-using Keva.Node.Remoting;
+using Keva.Node.Hosting.Settings;
 using Keva.Raft;
 using Keva.Serf;
 using Keva.Simulator.Actors;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Keva.Tests.Node.Platform.Gossip;
+namespace Keva.Tests.Node.Gossip;
 
 /// <summary>Membership actors in virtual time, on one thread, with a network in memory.</summary>
 internal sealed class GossipWorld(ulong seed)

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Keva.Node.Gossip;
 using Keva.Serf;
 
-namespace Keva.Tests.Node.Platform.Gossip;
+namespace Keva.Tests.Node.Gossip;
 
 public sealed class KeyringFileTests : IDisposable
 {

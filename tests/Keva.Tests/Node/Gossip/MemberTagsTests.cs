@@ -1,15 +1,16 @@
 using System.Net;
+using Keva.Node.Base;
 using Keva.Node.Configuration;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gossip;
-using Keva.Node.Hosting;
-using Keva.Node.Platform.Gossip;
-using Keva.Node.Remoting;
+using Keva.Node.Hosting.Settings;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Serf;
 using Member = Keva.Serf.Member;
 
-namespace Keva.Tests.Node.Platform.Gossip;
+namespace Keva.Tests.Node.Gossip;
 
 public sealed class MemberTagsTests
 {

@@ -1,10 +1,10 @@
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gossip;
-using Keva.Node.Platform.Gossip;
-using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Serf;
 
-namespace Keva.Tests.Node.Platform.Gossip;
+namespace Keva.Tests.Node.Gossip;
 
 /// <summary>Which seeds a node exchanges its knowledge with.</summary>
 public sealed class SeedJoinPolicyTests

@@ -1,8 +1,8 @@
-using Keva.Node.Gossip;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Serf;
 
-namespace Keva.Tests.Node.Platform.Gossip;
+namespace Keva.Tests.Node.Gossip;
 
 public sealed class SerfActorTests
 {

@@ -1,14 +1,14 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using Keva.Node.Contracts;
 using Keva.Node.Gossip;
 using Keva.Node.Gossip.Sockets;
-using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Messages;
-using Keva.Tests.Node.Platform.Remoting;
+using Keva.Tests.Node.Transport;
 
-namespace Keva.Tests.Node.Platform.Gossip;
+namespace Keva.Tests.Node.Gossip;
 
 /// <summary>Gossip on real sockets, beside the connections of consensus, on one port.</summary>
 public sealed class SocketGossipTests : IAsyncLifetime

@@ -2,9 +2,13 @@ using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Configuration;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Dispatch;
+using Keva.Node.Group;
+using Keva.Node.Group.Checkpoints;
+using Keva.Node.Hosting.Settings;
 using Keva.Node.Journaling;
-using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
@@ -13,7 +17,7 @@ using Keva.Store;
 using Keva.Store.Commands;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Keva.Tests.Node.Group.State;
+namespace Keva.Tests.Node.Group;
 
 /// <summary>When the store's actor writes checkpoints, when it must not, and how it shows progress.</summary>
 public sealed class StoreActorTests

@@ -9,6 +9,7 @@ using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 using Keva.Tests.Store;
 
 namespace Keva.Tests.Node.Health;

@@ -1,6 +1,7 @@
 using Akka.Configuration;
 using Keva.Node.Configuration;
 using Keva.Node.Hosting;
+using Keva.Node.Hosting.Settings;
 using Keva.Tests.Node.Configuration;
 
 namespace Keva.Tests.Node.Hosting;

@@ -1,5 +1,6 @@
 using Keva.Node.Configuration;
 using Keva.Node.Hosting.Embedding;
+using Keva.Node.Hosting.Settings;
 using Microsoft.Extensions.Configuration;
 
 namespace Keva.Tests.Node.Hosting;

@@ -1,8 +1,9 @@
 using Akka.Configuration;
 using Keva.Node.Configuration;
 using Keva.Node.Hosting;
-using Keva.Node.Platform.Clustering;
-using Keva.Node.Platform.Remoting.Associations;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Membership.Clustering;
+using Keva.Node.Transport.Associations;
 using Keva.Tests.Node.Configuration;
 
 namespace Keva.Tests.Node.Hosting;

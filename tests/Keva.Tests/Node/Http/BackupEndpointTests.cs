@@ -1,16 +1,16 @@
 using System.Net;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Fronts.Http.Routes.Placement;
+using Keva.Node.Backups.Files;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Checkpoints;
-using Keva.Node.Placement.Backups;
+using Keva.Node.Http.Routes.Placement;
 using Keva.Raft;
 using Keva.Raft.Membership;
-using Keva.Tests.Node.Placement.Backups;
+using Keva.Tests.Node.Backups.Files;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class BackupEndpointTests
 {

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
-using Keva.Node.Fronts.Http.Routes.Keys;
+using Keva.Node.Http.Routes.Keys;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class BatchEndpointTests
 {

@@ -1,7 +1,7 @@
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Server;
 using Keva.Raft;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class ByteQuotaTests
 {

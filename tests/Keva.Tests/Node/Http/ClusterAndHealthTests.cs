@@ -1,11 +1,10 @@
 using System.Text.Json;
 using Keva.Api;
-using Keva.Node.Access;
-using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Routes.Cluster;
+using Keva.Node.Http.Server;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class ClusterAndHealthTests
 {

@@ -1,8 +1,8 @@
 using System.Globalization;
-using Keva.Node.Fronts.Http.Routes.Cluster;
-using Keva.Node.Gateway.Events;
+using Keva.Node.Contracts;
+using Keva.Node.Http.Routes.Cluster;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class ClusterEventsEndpointTests : IAsyncLifetime
 {

@@ -1,4 +1,4 @@
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class ClusterGuardTests
 {

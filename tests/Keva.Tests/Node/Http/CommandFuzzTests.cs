@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Routes.Keys;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class CommandFuzzTests
 {

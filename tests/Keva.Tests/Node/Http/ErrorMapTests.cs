@@ -1,9 +1,10 @@
 using System.Net.Http.Headers;
 using System.Text.Json;
 using Keva.Node.Gateway;
+using Keva.Node.Http.Answers;
 using Microsoft.AspNetCore.Connections;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class ErrorMapTests
 {

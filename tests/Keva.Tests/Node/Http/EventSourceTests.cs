@@ -1,9 +1,9 @@
 using System.Net.ServerSentEvents;
 using System.Text.Json;
-using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Gateway;
+using Keva.Node.Http.Routes.Cluster;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 /// <summary>The streams of events, for a client that sends the headers of a browser's <c>EventSource</c>.</summary>
 public sealed class EventSourceTests : IAsyncLifetime

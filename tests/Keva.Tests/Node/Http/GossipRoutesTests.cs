@@ -1,7 +1,7 @@
 using Keva.Node.Gossip;
-using Keva.Node.Gossip.Http;
+using Keva.Node.Http.Routes.Gossip;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class GossipRoutesTests : IAsyncLifetime
 {

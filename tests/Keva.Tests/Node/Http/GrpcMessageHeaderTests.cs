@@ -1,6 +1,6 @@
 using Keva.Etcd.Transport;
 
-namespace Keva.Tests.Node.Fronts;
+namespace Keva.Tests.Node.Http;
 
 public sealed class GrpcMessageHeaderTests
 {

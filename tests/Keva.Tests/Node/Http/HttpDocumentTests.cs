@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
-using Keva.Node.Fronts.Http.Routes.Cluster;
-using Keva.Node.Gossip.Http;
+using Keva.Node.Http.Routes.Cluster;
+using Keva.Node.Http.Routes.Gossip;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 /// <summary>
 /// Runs the commands on the HTTP page and compares their output with the page. In the page, "…" matches any text. On a line of its own, "…"

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
-using Keva.Node.Fronts.Http.Answers;
+using Keva.Node.Http.Answers;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class JsonBodyTests
 {

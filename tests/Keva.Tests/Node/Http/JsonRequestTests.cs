@@ -1,8 +1,8 @@
 using System.Text;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
+using Keva.Node.Http.Requests;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class JsonRequestTests
 {

@@ -1,10 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
-using Keva.Node.Access;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Server;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class KevaHttpServerTests
 {
@@ -193,7 +192,7 @@ public sealed class KevaHttpServerTests
     }
 
     // If another test starts a program, the new process holds a copy of every socket for a moment. So a port may close a little late.
-    private static Task WaitUntilClosedAsync(int port) => Service.Access.GuardedNode.UntilAsync(async () =>
+    private static Task WaitUntilClosedAsync(int port) => Services.Access.GuardedNode.UntilAsync(async () =>
     {
         using var client = new TcpClient();
         try

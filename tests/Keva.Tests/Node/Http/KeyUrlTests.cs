@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class KeyUrlTests
 {

@@ -1,6 +1,6 @@
-using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Http.Requests;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 /// <summary>Keys that expire, writes that are sent twice, and reads that wait.</summary>
 public sealed class LifetimeEndpointTests : IAsyncLifetime

@@ -4,9 +4,9 @@ using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Store;
 using Keva.Store.Commands;
-using Keva.Tests.Node.Service.Access;
+using Keva.Tests.Node.Services.Access;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class LocksEndpointTests : IAsyncLifetime
 {

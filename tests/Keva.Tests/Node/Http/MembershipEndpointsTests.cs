@@ -1,8 +1,8 @@
-using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Removals;
+using Keva.Node.Http.Routes.Cluster;
+using Keva.Node.Membership.Removals;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class MembershipEndpointsTests
 {

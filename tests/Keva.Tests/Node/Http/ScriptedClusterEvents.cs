@@ -1,9 +1,9 @@
 using System.Threading.Channels;
 using Akka.Actor;
-using Keva.Node.Gateway.Events;
+using Keva.Node.Contracts;
 using Keva.Raft;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 /// <summary>A cluster in which host3 failed at noon and host2 was elected a second later.</summary>
 internal sealed class ScriptedClusterEvents : IClusterEvents

@@ -4,7 +4,7 @@ using System.Threading.Channels;
 using Keva.Node.Gossip;
 using Keva.Serf;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 /// <summary>The gossip of host1, which knows host2 and an agent that failed, and answers at once.</summary>
 internal sealed class ScriptedGossipService : IGossipService

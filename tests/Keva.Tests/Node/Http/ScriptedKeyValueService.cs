@@ -3,16 +3,17 @@ using System.Threading.Channels;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
+using Keva.Node.Group.State;
 using Keva.Node.Group.Watching;
 using Keva.Node.Health;
-using Keva.Node.State;
 using Keva.Node.Watching;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 /// <summary>A store in memory that answers at once, and otherwise does what a test tells it.</summary>
 internal sealed class ScriptedKeyValueService : IKeyStore

@@ -1,8 +1,8 @@
 using Keva.Api;
-using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Gateway;
+using Keva.Node.Http.Routes.Cluster;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class SharedClusterModelTests
 {

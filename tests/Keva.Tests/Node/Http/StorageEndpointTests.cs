@@ -4,7 +4,7 @@ using System.Text;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class StorageEndpointTests
 {

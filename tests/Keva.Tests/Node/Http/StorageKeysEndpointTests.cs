@@ -3,7 +3,7 @@ using System.Text.Json;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class StorageKeysEndpointTests : IAsyncLifetime
 {

@@ -1,16 +1,17 @@
 using System.Text.Json;
 using Keva.Node.Configuration;
 using Keva.Node.Contracts;
-using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Service;
-using Keva.Node.Service.Keys;
-using Keva.Node.Service.Locks;
-using Keva.Node.Service.Usage;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Http.Server;
+using Keva.Node.Services;
+using Keva.Node.Services.Keys;
+using Keva.Node.Services.Locks;
+using Keva.Node.Services.Usage;
+using Keva.Node.Telemetry.Measuring;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 /// <summary>A real server on a free loopback port, backed by a scripted store.</summary>
 internal sealed class TestGateway : IAsyncDisposable

@@ -1,8 +1,7 @@
-using Keva.Node.Fronts.Http.Routes.Keys;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Routes.Keys;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class TransactionEndpointTests
 {

@@ -1,11 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
-using Keva.Node.Fronts.Http.Connections;
-using Keva.Node.Platform.Usage;
+using Keva.Node.Http.Connections;
+using Keva.Node.Memory.Usage;
 using Keva.Tests.LoadGenerator;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class UserListenerTests
 {

@@ -1,8 +1,8 @@
-using Keva.Node.Fronts.Http.Routes.Keys;
+using Keva.Node.Http.Routes.Keys;
 using Keva.Node.Watching;
 using Keva.Store;
 
-namespace Keva.Tests.Node.Fronts.Http;
+namespace Keva.Tests.Node.Http;
 
 public sealed class WatchEventIdsTests
 {

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Keva.Journal;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Journaling;
 using Keva.Raft;
@@ -8,7 +8,7 @@ using Keva.Raft.Driver;
 using Keva.Simulator.Actors;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Keva.Tests.Node.Platform.Journaling;
+namespace Keva.Tests.Node.Journaling;
 
 /// <summary>How the Raft groups of a node learn that their common journal takes no writes.</summary>
 public sealed class JournalActorTests

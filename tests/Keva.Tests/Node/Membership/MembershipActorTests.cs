@@ -1,25 +1,23 @@
 using System.Net;
 using Akka.Actor;
 using Keva.Journal.Directories;
+using Keva.Node.Base.Network;
 using Keva.Node.Configuration;
-using Keva.Node.Consensus;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
-using Keva.Node.Gateway;
 using Keva.Node.Gossip;
-using Keva.Node.Hosting;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Membership;
-using Keva.Node.Platform.Bootstrap;
-using Keva.Node.Remoting;
+using Keva.Node.Transport;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Serf;
-using Keva.Tests.Node.Fronts.Http;
-using Keva.Tests.Node.Platform.Gossip;
+using Keva.Tests.Node.Gossip;
+using Keva.Tests.Node.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Keva.Tests.Node.Platform.Bootstrap;
+namespace Keva.Tests.Node.Membership;
 
 /// <summary>How the membership's actor brings together what it hears from connections, gossip and consensus.</summary>
 public sealed class MembershipActorTests

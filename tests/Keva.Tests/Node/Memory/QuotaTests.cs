@@ -1,6 +1,6 @@
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 
-namespace Keva.Tests.Node.Platform.Memory;
+namespace Keva.Tests.Node.Memory;
 
 public sealed class QuotaTests
 {

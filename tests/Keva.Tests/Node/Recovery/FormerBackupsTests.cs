@@ -1,6 +1,6 @@
-using Keva.Node.Recovery.Backups;
+using Keva.Node.Backups.Transfer;
 using Keva.Node.Recovery.Unattended;
-using Keva.Tests.Node.Recovery.Moments;
+using Keva.Tests.Node.Backups.Moments;
 
 namespace Keva.Tests.Node.Recovery;
 

@@ -4,7 +4,7 @@ using Keva.Node.Configuration;
 using Keva.Node.Recovery.Repairs;
 using Keva.Node.Recovery.Unattended;
 using Keva.Store.Commands;
-using Keva.Tests.Node.Placement.Backups;
+using Keva.Tests.Node.Backups.Files;
 
 namespace Keva.Tests.Node.Recovery;
 

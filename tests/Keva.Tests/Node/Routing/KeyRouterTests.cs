@@ -5,10 +5,11 @@ using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Rounds;
-using Keva.Node.Service.Keys;
+using Keva.Node.Services.Keys;
 using Keva.Store;
 using Keva.Store.Commands;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Store.Spaces;
+using Keva.Tests.Node.Http;
 
 namespace Keva.Tests.Node.Routing;
 

@@ -15,7 +15,7 @@ internal readonly record struct Replica(bool IsHosted, int Term, char Vote, stri
 /// and removes one member at a time, and only after it has committed its whole log. Messages arrive at once or never.
 /// </summary>
 internal sealed record ReplicaMoveModel(
-    Memory Memory, Replica A, Replica B, Replica C, Replica D, Replica E, string Leaders, string Committed)
+    Remembered Remembered, Replica A, Replica B, Replica C, Replica D, Replica E, string Leaders, string Committed)
 {
     private const char Nobody = '-';
     private const string Ids = "ABCDE";
@@ -30,11 +30,11 @@ internal sealed record ReplicaMoveModel(
     public bool IsBroken => HasTwoLeaders || HasLostEntries;
 
     /// <summary>B was just elected in term 2, by A and itself.</summary>
-    public static ReplicaMoveModel Begin(Memory memory)
+    public static ReplicaMoveModel Begin(Remembered remembered)
     {
         var nowhere = new Replica(IsHosted: false, 0, Nobody, "");
         return new ReplicaMoveModel(
-            memory,
+            remembered,
             new Replica(IsHosted: true, 2, 'B', "1x"),
             new Replica(IsHosted: true, 2, 'B', "1x2x"),
             new Replica(IsHosted: true, 1, Nobody, "1x"),
@@ -82,10 +82,10 @@ internal sealed record ReplicaMoveModel(
         }
     }
 
-    // With Memory.Id, the term is higher than any leader's term, so the node never hosts this replica again.
-    private int RememberedTerm => Memory switch { Memory.Nothing => 0, Memory.Id => LastTerm + 1, _ => A.Term };
+    // With Remembered.Id, the term is higher than any leader's term, so the node never hosts this replica again.
+    private int RememberedTerm => Remembered switch { Remembered.Nothing => 0, Remembered.Id => LastTerm + 1, _ => A.Term };
 
-    private string RememberedEnd => Memory == Memory.TermVoteAndEnd && IsUpToDate(A.Log, A.Forgotten) ? A.Log : A.Forgotten;
+    private string RememberedEnd => Remembered == Remembered.TermVoteAndEnd && IsUpToDate(A.Log, A.Forgotten) ? A.Log : A.Forgotten;
 
     private Replica this[char id] => id switch { 'A' => A, 'B' => B, 'C' => C, 'D' => D, _ => E };
 
@@ -96,7 +96,7 @@ internal sealed record ReplicaMoveModel(
     {
         'x' => 'v',
         'v' => 'z',
-        'z' => Memory == Memory.Id ? 'w' : 'v',
+        'z' => Remembered == Remembered.Id ? 'w' : 'v',
         _ => null,
     };
 

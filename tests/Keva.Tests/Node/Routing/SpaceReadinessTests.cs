@@ -1,15 +1,16 @@
 using System.Text;
 using Akka.Actor;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
-using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
-using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 using Keva.Tests.Node.Health;
 using Keva.Tests.Store;
 

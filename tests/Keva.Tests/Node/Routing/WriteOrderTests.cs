@@ -1,7 +1,7 @@
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Routing;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Tests.Node.Routing;
 

@@ -3,10 +3,10 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Keva.Client;
 using Keva.Client.Requests;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 using Keva.Tests.Node.Configuration;
 
-namespace Keva.Tests.Node.Platform.Security;
+namespace Keva.Tests.Node.Security;
 
 using ChainCase = (X509Certificate2[] File, X509Certificate2 Shown, X509Certificate2[] Between, string? Problem);
 

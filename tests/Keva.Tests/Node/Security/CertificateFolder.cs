@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 using Keva.Tests.Node.Configuration;
 
-namespace Keva.Tests.Node.Platform.Security;
+namespace Keva.Tests.Node.Security;
 
 /// <summary>Certificates as an operator has them on disk, and an authority that makes more.</summary>
 internal sealed class CertificateFolder : IDisposable

@@ -1,7 +1,7 @@
 using System.Text;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 
-namespace Keva.Tests.Node.Platform.Security;
+namespace Keva.Tests.Node.Security;
 
 /// <summary>Certificates and keys in the forms in which people, editors and other programs save them.</summary>
 public sealed class CertificateFormatTests : IDisposable

@@ -1,10 +1,11 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Keva.Node.Configuration;
-using Keva.Node.Platform.Security;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Security;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Keva.Tests.Node.Platform.Security;
+namespace Keva.Tests.Node.Security;
 
 /// <summary>Files that change while the node runs.</summary>
 public sealed class CertificateStoreTests : IDisposable

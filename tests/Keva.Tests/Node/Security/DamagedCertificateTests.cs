@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 
-namespace Keva.Tests.Node.Platform.Security;
+namespace Keva.Tests.Node.Security;
 
 public sealed class DamagedCertificateTests
 {

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 
-namespace Keva.Tests.Node.Platform.Security;
+namespace Keva.Tests.Node.Security;
 
 /// <summary>Certificates for nodes from an authority that an organisation has already.</summary>
 public sealed class ExistingAuthorityTests

@@ -1,10 +1,10 @@
-using Keva.Node.Fronts.Http.Answers;
-using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Server;
 using Keva.Node.Security.Tls;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 
-namespace Keva.Tests.Node.Platform.Security;
+namespace Keva.Tests.Node.Security;
 
 /// <summary>The addresses given to users and dashboards while members differ in whether they accept HTTP or HTTPS.</summary>
 public sealed class MemberAddressTests

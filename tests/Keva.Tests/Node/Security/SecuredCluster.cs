@@ -8,10 +8,11 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Keva.Node.Configuration;
 using Keva.Node.Hosting;
+using Keva.Node.Hosting.Settings;
 using Keva.Tests.Node.Configuration;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Tests.Node.Platform.Security;
+namespace Keva.Tests.Node.Security;
 
 /// <summary>Three nodes in this process, from one keva.toml, that can be started again with other settings.</summary>
 internal sealed class SecuredCluster : IAsyncDisposable

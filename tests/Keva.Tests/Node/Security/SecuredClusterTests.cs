@@ -4,7 +4,7 @@ using System.Text.Json;
 using Keva.Api;
 using Keva.Client;
 
-namespace Keva.Tests.Node.Platform.Security;
+namespace Keva.Tests.Node.Security;
 
 /// <summary>Nodes with certificates, as users and other nodes meet them.</summary>
 public sealed class SecuredClusterTests : IDisposable

@@ -1,9 +1,9 @@
 using System.Net;
-using Keva.Node.Platform.Security;
-using Keva.Node.Platform.Telemetry.Warnings;
-using Keva.Tests.Node.Platform.Telemetry;
+using Keva.Node.Security;
+using Keva.Node.Telemetry.Warnings;
+using Keva.Tests.Node.Telemetry;
 
-namespace Keva.Tests.Node.Platform.Security;
+namespace Keva.Tests.Node.Security;
 
 /// <summary>A node's warnings about its own security.</summary>
 public sealed class SecurityRuleTests

@@ -1,8 +1,9 @@
 using Keva.Node.Configuration;
+using Keva.Node.Hosting.Settings;
 using Keva.Node.Security.Tls;
 using Keva.Tests.Node.Configuration;
 
-namespace Keva.Tests.Node.Platform.Security;
+namespace Keva.Tests.Node.Security;
 
 /// <summary><c>[security]</c> as people write it.</summary>
 public sealed class SecuritySettingsTests : IDisposable

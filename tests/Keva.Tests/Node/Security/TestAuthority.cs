@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 
-namespace Keva.Tests.Node.Platform.Security;
+namespace Keva.Tests.Node.Security;
 
 /// <summary>An authority with its key. It issues certificates, and further authorities.</summary>
 internal sealed class TestAuthority

@@ -2,9 +2,9 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 
-namespace Keva.Tests.Node.Platform.Security;
+namespace Keva.Tests.Node.Security;
 
 /// <summary>Files that no node can use. Each error gives the reason, and the command that makes the file usable.</summary>
 public sealed class UnusableCertificateTests

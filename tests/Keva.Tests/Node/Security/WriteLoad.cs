@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 
-namespace Keva.Tests.Node.Platform.Security;
+namespace Keva.Tests.Node.Security;
 
 /// <summary>
 /// Clients that write continuously to all nodes, each key once. They use HTTPS if the node accepts it. A client retries a failed write at

@@ -1,10 +1,10 @@
 using System.Text;
 using Keva.Node.Gateway;
-using Keva.Node.Service.Keys;
+using Keva.Node.Services.Keys;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Tests.Node.Service;
+namespace Keva.Tests.Node.Services;
 
 /// <summary>What enters the log for a transaction with <c>ttl=keep</c>, and what the client gets. The key "present" exists.</summary>
 public sealed class KeptLifetimesTests

@@ -3,11 +3,11 @@ using System.Text;
 using Keva.Api;
 using Keva.Client;
 using Keva.Client.Json;
-using Keva.Node.Service.Locks;
-using Keva.Tests.Node.Service.Access;
+using Keva.Node.Services.Locks;
+using Keva.Tests.Node.Services.Access;
 using Keva.Tests.Queues;
 
-namespace Keva.Tests.Node.Service;
+namespace Keva.Tests.Node.Services;
 
 public sealed class LockDirectoryTests(GuardedNode node) : IClassFixture<GuardedNode>
 {

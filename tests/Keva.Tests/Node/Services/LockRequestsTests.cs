@@ -1,7 +1,7 @@
-using Keva.Node.Service.Locks;
-using Keva.Tests.Node.Service.Access;
+using Keva.Node.Services.Locks;
+using Keva.Tests.Node.Services.Access;
 
-namespace Keva.Tests.Node.Service;
+namespace Keva.Tests.Node.Services;
 
 public sealed class LockRequestsTests
 {

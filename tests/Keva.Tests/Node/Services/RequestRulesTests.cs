@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using Keva.Node.Gateway;
-using Keva.Node.Service.Keys;
+using Keva.Node.Services.Keys;
 using Keva.Store;
 using Keva.Store.Commands;
-using Keva.Tests.Node.Fronts.Http.OpenApi;
+using Keva.Tests.Node.Http.OpenApi;
 
-namespace Keva.Tests.Node.Service;
+namespace Keva.Tests.Node.Services;
 
 /// <summary>No request of an embedding application stops the node, or stores what other nodes cannot receive.</summary>
 public sealed class RequestRulesTests(SingleNode node) : IClassFixture<SingleNode>

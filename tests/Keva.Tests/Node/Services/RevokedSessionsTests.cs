@@ -1,12 +1,12 @@
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Service.Keys;
-using Keva.Node.Service.Locks;
-using Keva.Node.Service.Sessions;
+using Keva.Node.Services.Keys;
+using Keva.Node.Services.Locks;
+using Keva.Node.Services.Sessions;
 using Keva.Store.Commands;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 
-namespace Keva.Tests.Node.Service;
+namespace Keva.Tests.Node.Services;
 
 public sealed class RevokedSessionsTests
 {

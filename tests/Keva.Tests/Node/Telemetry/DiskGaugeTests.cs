@@ -1,8 +1,8 @@
 using Keva.Journal.Storage;
-using Keva.Node.Platform.Telemetry.Measuring;
+using Keva.Node.Telemetry.Measuring;
 using Keva.Tests.Node.Configuration;
 
-namespace Keva.Tests.Node.Platform.Telemetry;
+namespace Keva.Tests.Node.Telemetry;
 
 public sealed class DiskGaugeTests
 {

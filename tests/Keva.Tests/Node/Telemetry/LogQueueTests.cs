@@ -4,10 +4,10 @@ using Keva.Node.Base;
 using Keva.Node.Configuration;
 using Keva.Node.Hosting;
 using Keva.Node.Hosting.Embedding;
-using Keva.Node.Platform.Telemetry.Logging;
+using Keva.Node.Telemetry.Logging;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Tests.Node.Platform.Telemetry;
+namespace Keva.Tests.Node.Telemetry;
 
 /// <summary>The logger of a node's host blocks or throws.</summary>
 public sealed class LogQueueTests

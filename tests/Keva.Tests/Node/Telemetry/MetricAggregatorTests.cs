@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Diagnostics.Metrics;
 using System.Text;
-using Keva.Node.Platform.Telemetry.Prometheus;
+using Keva.Node.Telemetry.Prometheus;
 
-namespace Keva.Tests.Node.Platform.Telemetry;
+namespace Keva.Tests.Node.Telemetry;
 
 public sealed class MetricAggregatorTests : IDisposable
 {

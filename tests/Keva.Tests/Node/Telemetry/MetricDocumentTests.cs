@@ -3,19 +3,19 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Keva.Journal.Directories;
 using Keva.Node.Configuration;
-using Keva.Node.Gateway;
+using Keva.Node.Contracts;
 using Keva.Node.Hosting.Settings;
-using Keva.Node.Platform.Memory;
-using Keva.Node.Platform.Telemetry;
-using Keva.Node.Platform.Telemetry.Prometheus;
-using Keva.Node.Platform.Telemetry.Warnings;
-using Keva.Node.Platform.Usage;
-using Keva.Node.Remoting;
+using Keva.Node.Memory;
+using Keva.Node.Memory.Usage;
+using Keva.Node.Telemetry;
+using Keva.Node.Telemetry.Prometheus;
+using Keva.Node.Telemetry.Warnings;
+using Keva.Node.Transport;
 using Keva.Raft;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Keva.Tests.Node.Platform.Telemetry;
+namespace Keva.Tests.Node.Telemetry;
 
 /// <summary>The documents, the dashboard and the alerts name the metrics that exist.</summary>
 public sealed partial class MetricDocumentTests : IDisposable

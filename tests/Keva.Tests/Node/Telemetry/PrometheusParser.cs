@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Keva.Tests.Node.Platform.Telemetry;
+namespace Keva.Tests.Node.Telemetry;
 
 /// <summary>
 /// A strict parser for Prometheus' text format 0.0.4. It checks each name, label and escape, and the invariants of counters and histograms.

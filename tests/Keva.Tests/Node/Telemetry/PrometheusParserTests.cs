@@ -1,4 +1,4 @@
-namespace Keva.Tests.Node.Platform.Telemetry;
+namespace Keva.Tests.Node.Telemetry;
 
 /// <summary>A parser that takes everything would prove nothing.</summary>
 public sealed class PrometheusParserTests

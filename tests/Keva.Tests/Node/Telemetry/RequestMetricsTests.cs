@@ -1,12 +1,12 @@
 using System.Buffers;
 using System.Diagnostics.Metrics;
 using System.Text;
-using Keva.Node.Access;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Platform.Telemetry.Prometheus;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Node.Http.Server;
+using Keva.Node.Telemetry.Measuring;
+using Keva.Node.Telemetry.Prometheus;
+using Keva.Tests.Node.Http;
 
-namespace Keva.Tests.Node.Platform.Telemetry;
+namespace Keva.Tests.Node.Telemetry;
 
 public sealed class RequestMetricsTests : IDisposable
 {

@@ -1,12 +1,12 @@
 using System.Diagnostics.Metrics;
-using Keva.Node.Consensus;
-using Keva.Node.Gateway;
-using Keva.Node.Hosting;
-using Keva.Node.Platform.Telemetry.Instruments;
-using Keva.Node.Platform.Telemetry.Prometheus;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Contracts.Statistics;
+using Keva.Node.Telemetry.Instruments;
+using Keva.Node.Telemetry.Prometheus;
+using Keva.Tests.Node.Http;
 
-namespace Keva.Tests.Node.Platform.Telemetry;
+namespace Keva.Tests.Node.Telemetry;
 
 public sealed class ServerInstrumentTests
 {

@@ -1,8 +1,7 @@
-using Keva.Node.Platform.Telemetry.Warnings;
 using Keva.Node.Telemetry.Warnings;
 using Keva.Tests.Node.Health;
 
-namespace Keva.Tests.Node.Platform.Telemetry;
+namespace Keva.Tests.Node.Telemetry;
 
 /// <summary>The warning <c>space_at_risk</c>.</summary>
 public sealed class SpaceWarningTests

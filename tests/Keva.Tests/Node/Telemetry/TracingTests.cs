@@ -1,16 +1,16 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Keva.Journal.Events;
-using Keva.Node.Platform.Telemetry.Tracing;
-using Keva.Node.Remoting;
+using Keva.Node.Base.Tracing;
+using Keva.Node.Contracts;
 using Keva.Node.Telemetry.Tracing;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Messages;
 using Keva.Store.Commands;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 
-namespace Keva.Tests.Node.Platform.Telemetry;
+namespace Keva.Tests.Node.Telemetry;
 
 public sealed class TracingTests : IDisposable
 {
@@ -147,7 +147,7 @@ public sealed class TracingTests : IDisposable
         Assert.Same(before, Activity.Current);
     }
 
-    private static PeerHello Peer(ulong id) => Remoting.Samples.Formed with { Node = new NodeId(id), Name = $"host{id}" };
+    private static PeerHello Peer(ulong id) => Transport.Samples.Formed with { Node = new NodeId(id), Name = $"host{id}" };
 
     private static EntryBatch Entries(params ProposalOrigin[] origins) => new(
         [.. origins.Select((origin, i) => new LogEntry(new LogIndex(10 + i), new Term(1), EntryKind.Command, Command(origin)))]);

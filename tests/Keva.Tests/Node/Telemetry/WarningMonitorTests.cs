@@ -1,9 +1,8 @@
-using Keva.Node.Platform.Telemetry.Warnings;
 using Keva.Node.Telemetry.Warnings;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Tests.Node.Platform.Telemetry;
+namespace Keva.Tests.Node.Telemetry;
 
 public sealed class WarningMonitorTests
 {

@@ -1,8 +1,7 @@
-using Keva.Node.Platform.Telemetry.Warnings;
 using Keva.Node.Telemetry.Warnings;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Tests.Node.Platform.Telemetry;
+namespace Keva.Tests.Node.Telemetry;
 
 public sealed class WarningRegistryTests
 {

@@ -1,20 +1,17 @@
 using System.Text;
 using Keva.Journal;
-using Keva.Node.Consensus;
 using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Telemetry.Measuring;
-using Keva.Node.Platform.Telemetry.Warnings;
-using Keva.Node.State;
+using Keva.Node.Telemetry.Measuring;
 using Keva.Node.Telemetry.Warnings;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Store.Layouts;
 using Keva.Store.Rounds;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 using Keva.Tests.Store;
 
-namespace Keva.Tests.Node.Platform.Telemetry;
+namespace Keva.Tests.Node.Telemetry;
 
 public sealed class WarningRuleTests
 {

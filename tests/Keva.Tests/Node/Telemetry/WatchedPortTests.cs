@@ -1,11 +1,11 @@
 using System.Diagnostics.Metrics;
-using Keva.Node.Platform.Telemetry.Measuring;
-using Keva.Node.Platform.Telemetry.Tracing;
+using Keva.Node.Base.Tracing;
+using Keva.Node.Telemetry.Measuring;
 using Keva.Node.Telemetry.Tracing;
 using Keva.Tests.Journal;
 using Keva.Tests.Journal.Support;
 
-namespace Keva.Tests.Node.Platform.Telemetry;
+namespace Keva.Tests.Node.Telemetry;
 
 /// <summary>An instrumented journal still meets the journal contract.</summary>
 public sealed class WatchedJournalTests : OwnJournalContract, IDisposable

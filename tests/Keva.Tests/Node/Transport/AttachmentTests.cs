@@ -1,12 +1,12 @@
 using System.Runtime.InteropServices;
-using Keva.Node.Platform.Remoting.Associations;
-using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Transport.Associations;
+using Keva.Node.Transport.Codec;
 using Keva.Raft;
 using Keva.Raft.Messages;
-using Keva.Tests.Node.Platform.Remoting.Links;
-using Keva.Tests.Node.Platform.Security;
+using Keva.Tests.Node.Security;
+using Keva.Tests.Node.Transport.Links;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 public sealed class AttachmentTests
 {

@@ -1,9 +1,9 @@
-using Keva.Node.Platform.Remoting.Associations;
-using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Transport.Associations;
+using Keva.Node.Transport.Codec;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 /// <summary>Messages to the same node pass through Akka.Remote together.</summary>
 public sealed class BundleTests

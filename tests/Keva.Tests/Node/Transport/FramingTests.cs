@@ -1,11 +1,12 @@
 using Keva.Journal.Storage;
-using Keva.Node.Platform.Remoting.Codec;
-using Keva.Node.Platform.Remoting.Framing;
-using Keva.Node.Remoting;
+using Keva.Node.Base.Network;
+using Keva.Node.Transport;
+using Keva.Node.Transport.Codec;
+using Keva.Node.Transport.Framing;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 public sealed class FramingTests
 {

@@ -1,12 +1,12 @@
 using System.Buffers.Binary;
 using Keva.Journal.Storage;
-using Keva.Node.Platform.Remoting.Codec;
-using Keva.Node.Platform.Remoting.Framing;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport.Codec;
+using Keva.Node.Transport.Framing;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 /// <summary>
 /// Given arbitrary bytes, a decoder must return a message or a refusal, quickly and with little memory. Every failure names its seed.
@@ -76,7 +76,7 @@ public sealed class FuzzTests
     public void A_message_of_many_tiny_elements_allocates_in_proportion_to_its_size()
     {
         // Inputs that create the most objects per byte: empty payloads, entries without payload, members without names.
-        var columns = new Keva.Node.Platform.Remoting.Wire.ForwardProposals { Term = 1 };
+        var columns = new Keva.Node.Transport.Wire.ForwardProposals { Term = 1 };
         columns.Sessions.AddRange(new ulong[50_000]);
         columns.Sequences.AddRange(new ulong[50_000]);
         columns.Lengths.AddRange(new uint[50_000]);

@@ -1,12 +1,12 @@
 using System.Globalization;
 using System.Text;
-using Keva.Node.Platform.Remoting.Associations;
-using Keva.Node.Platform.Remoting.Codec;
-using Keva.Node.Platform.Remoting.Framing;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport.Associations;
+using Keva.Node.Transport.Codec;
+using Keva.Node.Transport.Framing;
 using Keva.Raft.Messages;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 /// <summary>
 /// Pins the bytes on the wire, because nodes of different builds talk to each other. A change to golden-frames.txt is a change of the

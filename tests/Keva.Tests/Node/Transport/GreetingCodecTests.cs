@@ -1,9 +1,9 @@
 using Google.Protobuf;
-using Keva.Node.Platform.Remoting.Codec;
-using Keva.Node.Remoting;
-using Wire = Keva.Node.Platform.Remoting.Wire;
+using Keva.Node.Contracts;
+using Keva.Node.Transport.Codec;
+using Wire = Keva.Node.Transport.Wire;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 public sealed class GreetingCodecTests
 {

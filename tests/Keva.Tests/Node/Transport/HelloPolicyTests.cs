@@ -1,8 +1,9 @@
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport;
 using Keva.Raft;
 using Keva.Raft.Membership;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 public sealed class HelloPolicyTests
 {

@@ -1,13 +1,13 @@
 using System.Text;
-using Keva.Node.Platform.Remoting;
-using Keva.Node.Platform.Remoting.Codec;
-using Keva.Node.Platform.Remoting.Framing;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport;
+using Keva.Node.Transport.Codec;
+using Keva.Node.Transport.Framing;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 /// <summary>Whatever a peer sends, the node closes only that peer's connection, and says why.</summary>
 public sealed class HostilePeerTests : IAsyncLifetime

@@ -1,11 +1,11 @@
 using System.Net;
-using Keva.Node.Configuration;
-using Keva.Node.Consensus;
-using Keva.Node.Gateway;
-using Keva.Node.Platform.Remoting;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Node.Base.Network;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Transport;
+using Keva.Tests.Node.Http;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 public sealed class LoopbackCheckTests
 {

@@ -1,13 +1,15 @@
 using Akka.Actor;
 using Keva.Node.Configuration;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
-using Keva.Node.Platform.Remoting;
-using Keva.Node.Remoting;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Transport;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Simulator.Actors;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 public sealed class PeerActorTests
 {

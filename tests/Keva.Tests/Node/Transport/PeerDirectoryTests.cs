@@ -1,12 +1,12 @@
-using Keva.Node.Consensus;
-using Keva.Node.Gossip;
-using Keva.Node.Platform.Remoting;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Transport;
 using Keva.Raft;
 using Keva.Raft.Membership;
+using Keva.Serf;
 using GossipStatus = Keva.Serf.MemberStatus;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 /// <summary>Which peers to dial, and at which addresses. This node is node 1.</summary>
 public sealed class PeerDirectoryTests

@@ -1,11 +1,11 @@
 using Google.Protobuf;
-using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Transport.Codec;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Messages;
-using Wire = Keva.Node.Platform.Remoting.Wire;
+using Wire = Keva.Node.Transport.Wire;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 public sealed class PeerMessageCodecTests
 {

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using Keva.Node.Platform.Remoting.Tcp;
+using Keva.Node.Transport.Tcp;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 /// <summary>These tests fake the name server: no name is looked up.</summary>
 public sealed class PeerResolverTests

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
-using Keva.Node.Platform.Remoting.Tcp;
+using Keva.Node.Transport.Tcp;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 public sealed class PeerSocketsTests
 {

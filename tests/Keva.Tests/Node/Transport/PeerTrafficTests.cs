@@ -1,9 +1,10 @@
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Messages;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 public sealed class PeerTrafficTests
 {

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
-using Keva.Node.Platform.Remoting.Framing;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport.Framing;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 /// <summary>A listener that takes connections and leaves them to the test.</summary>
 internal sealed class SilentServer : IDisposable

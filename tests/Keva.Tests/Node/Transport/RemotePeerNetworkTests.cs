@@ -1,12 +1,14 @@
 using System.Net;
 using System.Net.Sockets;
 using Keva.Node.Configuration;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Transport;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Messages;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 public sealed class RemotePeerNetworkTests
 {

@@ -1,13 +1,14 @@
-using Keva.Node.Platform.Remoting.Codec;
-using Keva.Node.Platform.Remoting.Framing;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport;
+using Keva.Node.Transport.Codec;
+using Keva.Node.Transport.Framing;
 using Keva.Raft;
 using Keva.Raft.History;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 /// <summary>Fixed values of everything that goes over the wire, and how to get their bytes.</summary>
 internal static class Samples

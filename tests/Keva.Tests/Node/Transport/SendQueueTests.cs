@@ -1,7 +1,7 @@
 using Keva.Node.Dispatch;
-using Keva.Node.Platform.Remoting.Associations;
+using Keva.Node.Transport.Associations;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 /// <summary>The queue of outgoing messages for a peer.</summary>
 public sealed class SendQueueTests

@@ -3,12 +3,12 @@ using System.Net.Sockets;
 using System.Text;
 using Akka.Actor;
 using Akka.Remote.Transport;
-using Keva.Node.Platform.Remoting.Associations;
-using Keva.Node.Platform.Remoting.Framing;
-using Keva.Node.Platform.Remoting.Tcp;
-using Keva.Node.Remoting;
+using Keva.Node.Transport;
+using Keva.Node.Transport.Associations;
+using Keva.Node.Transport.Framing;
+using Keva.Node.Transport.Tcp;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 public sealed class SocketAssociationTests
 {

@@ -1,15 +1,16 @@
 using System.Net;
 using Akka.Actor;
 using Keva.Node.Configuration;
+using Keva.Node.Contracts;
 using Keva.Node.Gossip.Sockets;
 using Keva.Node.Hosting;
-using Keva.Node.Platform.Remoting;
-using Keva.Node.Remoting;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Transport;
 using Keva.Raft.Membership;
-using Keva.Tests.Node.Platform.Admission;
+using Keva.Tests.Node.Security.Admission;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Keva.Tests.Node.Platform.Remoting;
+namespace Keva.Tests.Node.Transport;
 
 /// <summary>
 /// A node's network with its own actor system, created on first use. A node that listens is host1; any other node is host2.

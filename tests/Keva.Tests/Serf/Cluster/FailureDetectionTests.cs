@@ -1,6 +1,6 @@
-using Keva.Node.Platform.Gossip;
+using Keva.Node.Gossip;
 using Keva.Serf;
-using Keva.Tests.Node.Platform.Gossip;
+using Keva.Tests.Node.Gossip;
 
 namespace Keva.Tests.Serf.Cluster;
 

@@ -1,5 +1,6 @@
 using System.Net;
 using Keva.Serf;
+using Keva.Serf.Queries;
 
 namespace Keva.Tests.Serf.Cluster;
 

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using Keva.Serf;
+using Keva.Serf.Queries;
 
 namespace Keva.Tests.Serf.Interop;
 

@@ -1,9 +1,11 @@
+using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Client;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Copies;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Transfer;
 using Keva.Node.Base.Text;
-using Keva.Node.Copies;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Changes;
-using Keva.Node.Recovery.Following;
 
 namespace Keva.Cli.Commands.Backups.Fetching;
 

@@ -1,4 +1,4 @@
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Backups.Schedule;
 
 namespace Keva.Cli.Commands.Backups.Fetching;
 

@@ -1,5 +1,6 @@
+using Keva.Cli.Connection;
+using Keva.Node.Backups.Moments;
 using Keva.Node.Base.Text;
-using Keva.Node.Recovery.Moments;
 
 namespace Keva.Cli.Commands.Backups.Fetching;
 

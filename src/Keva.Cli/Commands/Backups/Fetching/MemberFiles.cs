@@ -1,8 +1,9 @@
 using Keva.Api;
+using Keva.Cli.Connection;
 using Keva.Client;
 using Keva.Client.Json;
 using Keva.Client.Requests;
-using Keva.Node.Recovery.Following;
+using Keva.Node.Backups.Copies;
 
 namespace Keva.Cli.Commands.Backups.Fetching;
 

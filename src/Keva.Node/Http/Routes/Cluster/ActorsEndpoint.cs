@@ -1,9 +1,10 @@
 using Akka.Actor;
 using Keva.Api;
-using Keva.Node.Access;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 
-namespace Keva.Node.Fronts.Http.Routes.Cluster;
+namespace Keva.Node.Http.Routes.Cluster;
 
 /// <summary>Serves <c>GET /v1/actors</c>, which lists the actors below <c>/user</c>, each parent before its children.</summary>
 /// <param name="node">The node's top-level actor. If the node is embedded, the application's actors are its siblings.</param>

@@ -1,16 +1,18 @@
 using System.Text;
 using Keva.Api;
+using Keva.Node.Base.Network;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
 using Keva.Node.Health;
-using Keva.Node.Platform.Security;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 using Keva.Node.Recovery.Repairs;
-using Keva.Node.Security.Tls;
-using Keva.Node.Service.Operations;
+using Keva.Node.Security;
+using Keva.Node.Services.Operations;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Routes.Cluster;
+namespace Keva.Node.Http.Routes.Cluster;
 
 /// <summary><c>GET /v1/cluster</c>: returns the cluster as this node sees it. Works without a leader, too.</summary>
 internal sealed class ClusterEndpoint(IKeyStore service, KevaHttpOptions options, TimeProvider clock)

@@ -1,15 +1,15 @@
 using System.Globalization;
 using Keva.Api;
-using Keva.Node.Access;
 using Keva.Node.Base.Text;
-using Keva.Node.Fronts.Http.Answers;
-using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Events;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Group.Events;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Routes.Cluster;
+namespace Keva.Node.Http.Routes.Cluster;
 
 /// <summary>
 /// <c>GET /v1/cluster/events</c>: streams cluster events until the client disconnects. The stream begins with the next new event, or after

@@ -4,7 +4,7 @@ using Keva.Node.Health;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Fronts.Http.Routes.Cluster;
+namespace Keva.Node.Http.Routes.Cluster;
 
 /// <summary>Finds the members whose limit on data stops the writes of a Raft group.</summary>
 internal static class FullVoters

@@ -1,9 +1,11 @@
 using Keva.Api;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 
-namespace Keva.Node.Fronts.Http.Routes.Cluster;
+namespace Keva.Node.Http.Routes.Cluster;
 
 /// <summary>
 /// <c>/health/live</c> always succeeds, because there is no reason to kill a process that still answers. <c>/health/ready</c>

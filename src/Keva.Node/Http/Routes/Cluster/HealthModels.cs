@@ -3,7 +3,7 @@ using Keva.Node.Health;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Node.Fronts.Http.Routes.Cluster;
+namespace Keva.Node.Http.Routes.Cluster;
 
 /// <summary>Describes the health of the cluster and of its spaces, for programs and for the dashboard.</summary>
 internal static class HealthModels

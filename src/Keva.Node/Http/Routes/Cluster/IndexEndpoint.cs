@@ -1,10 +1,12 @@
 using System.Text.Json;
 using Keva.Node.Contracts;
-using Keva.Node.Fronts.Http.Dashboard;
-using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Dashboard;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Routes.Keys;
+using Keva.Node.Http.Server;
 
-namespace Keva.Node.Fronts.Http.Routes.Cluster;
+namespace Keva.Node.Http.Routes.Cluster;
 
 /// <summary>
 /// <c>GET /</c>: returns the dashboard to a browser. Other clients get a list of all paths, and examples of common requests.

@@ -1,11 +1,10 @@
 using Keva.Api;
-using Keva.Node.Access;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Placement.Removals;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
+using Keva.Node.Membership.Removals;
 
-namespace Keva.Node.Fronts.Http.Routes.Cluster;
+namespace Keva.Node.Http.Routes.Cluster;
 
 /// <summary>
 /// Serves <c>POST /v1/cluster/leave|remove|down|transfer|step-down</c>, which change the members or the leaders. The body is a JSON object

@@ -1,13 +1,14 @@
 using System.Buffers;
-using Keva.Node.Access;
 using Keva.Node.Base;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Platform.Telemetry.Prometheus;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
+using Keva.Node.Telemetry.Prometheus;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 
-namespace Keva.Node.Fronts.Http.Routes.Cluster;
+namespace Keva.Node.Http.Routes.Cluster;
 
 /// <summary><c>GET /metrics</c>: all metrics of this node and of its runtime, for Prometheus to scrape.</summary>
 internal sealed class MetricsEndpoint(MetricAggregator metrics, ILogger logger)

@@ -1,11 +1,12 @@
 using System.Text;
 using System.Text.Json;
-using Keva.Node.Access;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Hosting;
+using Keva.Node.Base;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Routes.Cluster;
+namespace Keva.Node.Http.Routes.Cluster;
 
 /// <summary>
 /// <c>GET /openapi.json</c>: describes all paths in OpenAPI format. The file <c>openapi.json</c> in this folder is written by hand.

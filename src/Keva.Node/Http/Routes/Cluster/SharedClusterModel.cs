@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Text.Json;
 using Keva.Api;
-using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Gateway;
+using Keva.Node.Http.Answers;
 
-namespace Keva.Node.Fronts.Http.Routes.Cluster;
+namespace Keva.Node.Http.Routes.Cluster;
 
 /// <summary>
 /// Lets requests that arrive close together share one description of the cluster. Every .NET client polls for the members, and a

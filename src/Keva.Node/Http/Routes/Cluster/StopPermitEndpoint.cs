@@ -1,11 +1,10 @@
 using Keva.Api;
-using Keva.Node.Access;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Placement.Stops;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
+using Keva.Node.Membership.Stops;
 
-namespace Keva.Node.Fronts.Http.Routes.Cluster;
+namespace Keva.Node.Http.Routes.Cluster;
 
 /// <summary>Serves <c>POST /v1/cluster/stop-permit</c>, which asks whether the cluster can spare this node.</summary>
 internal sealed class StopPermitEndpoint(StopPermits permits)

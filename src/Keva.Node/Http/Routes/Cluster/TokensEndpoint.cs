@@ -1,15 +1,14 @@
 using System.Text;
 using Keva.Api;
-using Keva.Node.Access;
-using Keva.Node.Fronts.Http.Answers;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Platform.Security;
-using Keva.Node.Service.Access;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
+using Keva.Node.Security;
+using Keva.Node.Services.Access;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Routes.Cluster;
+namespace Keva.Node.Http.Routes.Cluster;
 
 /// <summary>
 /// Serves <c>/v1/tokens</c>. POST creates a token and shows its secret once, GET lists all tokens, and DELETE revokes one. PATCH sets what

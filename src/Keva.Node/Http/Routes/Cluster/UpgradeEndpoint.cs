@@ -1,12 +1,12 @@
 using Keva.Api;
-using Keva.Node.Access;
-using Keva.Node.Fronts.Http.Requests;
-using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Contracts;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 using Keva.Node.Routing;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Fronts.Http.Routes.Cluster;
+namespace Keva.Node.Http.Routes.Cluster;
 
 /// <summary>Serves <c>POST /v1/cluster/upgrade</c>, which raises the command version to the latest one of this release.</summary>
 internal sealed class UpgradeEndpoint(ClusterUpgrade upgrade, ClusterViewHolder views)

@@ -1,14 +1,13 @@
 using System.Text;
 using Keva.Api;
-using Keva.Node.Access;
-using Keva.Node.Fronts.Http.Answers;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Service.Access;
-using Keva.Node.Service.Usage;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
+using Keva.Node.Services.Access;
+using Keva.Node.Services.Usage;
 
-namespace Keva.Node.Fronts.Http.Routes.Cluster;
+namespace Keva.Node.Http.Routes.Cluster;
 
 /// <summary>Serves what <c>keva top</c> shows: who uses the cluster, and how large the folders are.</summary>
 internal sealed class UsageEndpoint(UsageSurvey usage, FolderSurvey folders)

@@ -1,10 +1,10 @@
 using Keva.Api;
-using Keva.Node.Access;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Platform.Telemetry.Warnings;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 using Keva.Node.Telemetry.Warnings;
 
-namespace Keva.Node.Fronts.Http.Routes.Cluster;
+namespace Keva.Node.Http.Routes.Cluster;
 
 /// <summary>
 /// Serves <c>GET /v1/warnings</c>: this node's warnings for operators. The node answers even if the cluster has no leader.

@@ -1,10 +1,10 @@
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
 using Keva.Node.Gossip;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Routes.Gossip;
+namespace Keva.Node.Http.Routes.Gossip;
 
 /// <summary><c>POST /v1/event</c>: sends an event to all nodes.</summary>
 internal sealed class EventEndpoint(IGossipService gossip)

@@ -1,7 +1,7 @@
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
+using Keva.Node.Http.Requests;
 
-namespace Keva.Node.Fronts.Http.Routes.Gossip;
+namespace Keva.Node.Http.Routes.Gossip;
 
 /// <summary>The bodies that the routes for gossip take.</summary>
 internal static class GossipBody

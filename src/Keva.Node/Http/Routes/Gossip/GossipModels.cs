@@ -4,7 +4,7 @@ using Keva.Api;
 using Keva.Serf;
 using GossipStatus = Keva.Serf.MemberStatus;
 
-namespace Keva.Node.Fronts.Http.Routes.Gossip;
+namespace Keva.Node.Http.Routes.Gossip;
 
 /// <summary>Builds the parts that several answers about gossip have in common.</summary>
 internal static class GossipModels

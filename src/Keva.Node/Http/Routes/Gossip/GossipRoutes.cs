@@ -1,9 +1,8 @@
-using Keva.Node.Access;
-using Keva.Node.Fronts.Http.Routes.Gossip;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Gossip;
+using Keva.Node.Http.Server;
 
-namespace Keva.Node.Gossip.Http;
+namespace Keva.Node.Http.Routes.Gossip;
 
 /// <summary>The routes with which operators use a node's gossip. They work even if the cluster has no leader.</summary>
 internal static class GossipRoutes

@@ -1,13 +1,16 @@
 using System.Collections.ObjectModel;
 using System.Runtime.InteropServices;
 using Keva.Api;
+using Keva.Node.Base;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
 using Keva.Node.Gossip;
-using Keva.Node.Hosting;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
+using Keva.Serf;
 using GossipStatus = Keva.Serf.MemberStatus;
 
-namespace Keva.Node.Fronts.Http.Routes.Gossip;
+namespace Keva.Node.Http.Routes.Gossip;
 
 /// <summary>
 /// <c>GET /v1/info</c>: returns those fields of Serf's <c>info</c> command that apply to Keva, in the same sections as Serf.

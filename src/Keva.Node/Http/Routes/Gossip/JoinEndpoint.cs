@@ -1,11 +1,11 @@
 using Keva.Api;
-using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Base.Network;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
 using Keva.Node.Gossip;
-using Keva.Node.Platform.Remoting.Tcp;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 
-namespace Keva.Node.Fronts.Http.Routes.Gossip;
+namespace Keva.Node.Http.Routes.Gossip;
 
 /// <summary>
 /// <c>POST /v1/cluster/join</c>: makes this node gossip with the node at the given address, and with all nodes which that node knows.

@@ -1,9 +1,10 @@
 using System.IO.Pipelines;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Server;
 
-namespace Keva.Node.Fronts.Http.Routes.Gossip;
+namespace Keva.Node.Http.Routes.Gossip;
 
 /// <summary>A body of JSON objects, one per line. Each object is sent as soon as it is written.</summary>
 internal sealed class JsonLines<T>(HttpExchange exchange, JsonTypeInfo<T> type)

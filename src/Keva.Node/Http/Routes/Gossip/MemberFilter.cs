@@ -1,10 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.RegularExpressions;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
+using Keva.Node.Http.Requests;
 using Keva.Serf;
+using Keva.Serf.Queries;
 
-namespace Keva.Node.Fronts.Http.Routes.Gossip;
+namespace Keva.Node.Http.Routes.Gossip;
 
 /// <summary>Selects members by regular expressions, each of which must match the whole name, status or tag value.</summary>
 internal sealed class MemberFilter

@@ -1,11 +1,12 @@
 using Keva.Api;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
 using Keva.Node.Gossip;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 using Keva.Serf;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Routes.Gossip;
+namespace Keva.Node.Http.Routes.Gossip;
 
 /// <summary><c>GET /v1/monitor</c>: reports all events of the gossip from now on, until the client disconnects.</summary>
 internal sealed class MonitorEndpoint(IGossipService gossip)

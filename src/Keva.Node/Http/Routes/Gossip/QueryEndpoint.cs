@@ -1,11 +1,12 @@
 using Keva.Api;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
 using Keva.Node.Gossip;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 using Keva.Serf;
+using Keva.Serf.Queries;
 
-namespace Keva.Node.Fronts.Http.Routes.Gossip;
+namespace Keva.Node.Http.Routes.Gossip;
 
 /// <summary><c>POST /v1/query</c>: sends a query to all nodes, or to some, and passes on each answer as it arrives.</summary>
 internal sealed class QueryEndpoint(IGossipService gossip)

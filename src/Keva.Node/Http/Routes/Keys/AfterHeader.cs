@@ -1,8 +1,9 @@
 using System.Globalization;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Server;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary>Handles <c>Keva-After</c>, which gives a write a higher revision than the one that the client names.</summary>
 internal static class AfterHeader

@@ -3,15 +3,15 @@ using System.IO.Pipelines;
 using System.Text.Json;
 using Keva.Api;
 using Keva.Node.Contracts;
-using Keva.Node.Fronts.Http.Answers;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
 using Keva.Node.Group.Requests;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 using Keva.Store.Commands;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary>
 /// <c>POST /v1/storage/batch</c>: runs independent transactions. The transactions share only the HTTP request. The code below this

@@ -3,7 +3,7 @@ using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary>Either a transaction, or the reason why its line was refused.</summary>
 internal readonly record struct BatchLine(Transaction? Transaction, KevaFailure? Failure);

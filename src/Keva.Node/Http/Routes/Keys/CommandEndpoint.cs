@@ -1,14 +1,14 @@
 using System.Runtime.CompilerServices;
 using Keva.Node.Contracts;
-using Keva.Node.Fronts.Http.Answers;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
 using Keva.Node.Group.Requests;
-using Keva.Node.Service.Keys;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
+using Keva.Node.Services.Keys;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary>
 /// <c>POST /</c>: runs a command that is given as JSON. If a write carries no access token and this node is not the leader, the node

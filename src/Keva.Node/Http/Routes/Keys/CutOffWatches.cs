@@ -1,4 +1,4 @@
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary>
 /// Ends the watches of a node that gets no changes, so that their clients resume at another node. A client cannot tell such a node from

@@ -1,16 +1,15 @@
 using System.Text.Json;
 using Keva.Api;
-using Keva.Node.Access;
-using Keva.Node.Fronts.Http.Answers;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Service.Access;
-using Keva.Node.Service.Versions;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
+using Keva.Node.Services.Access;
+using Keva.Node.Services.Versions;
 using Keva.Store;
 using Keva.Store.Versions;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary>Shows the versions of a key or a prefix, and returns a key to one of its versions.</summary>
 internal sealed class HistoryEndpoint(KevaHttpOptions options)

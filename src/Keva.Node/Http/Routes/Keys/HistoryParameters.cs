@@ -2,11 +2,11 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Service.Versions;
+using Keva.Node.Http.Requests;
+using Keva.Node.Services.Versions;
 using Keva.Store.Versions;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary>Parses the query of a request for versions. This parser is as strict as <see cref="ReadParameters"/>.</summary>
 internal sealed class HistoryParameters

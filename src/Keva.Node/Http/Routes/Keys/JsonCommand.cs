@@ -1,6 +1,6 @@
 using Keva.Store.Commands;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary>The kinds of <see cref="JsonCommand"/>.</summary>
 internal enum CommandVerb

@@ -5,12 +5,13 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using Keva.Node.Base.Text;
-using Keva.Node.Fronts.Http.Requests;
-using Keva.Node.Service.Keys;
+using Keva.Node.Gateway;
+using Keva.Node.Http.Requests;
+using Keva.Node.Services.Keys;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Gateway.Http;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary>
 /// A strict parser for commands such as <c>{"cmd":"set","key":"…","val":"…"}</c>. If a property is unknown, appears twice, is missing or

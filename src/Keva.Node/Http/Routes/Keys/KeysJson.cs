@@ -1,9 +1,9 @@
 using System.Text.Json;
-using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Server;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary>Writes a page of keys as JSON.</summary>
 internal static class KeysJson

@@ -3,18 +3,18 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Keva.Api;
-using Keva.Node.Access;
 using Keva.Node.Base.Text;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Platform.Security;
-using Keva.Node.Service.Access;
-using Keva.Node.Service.Keys;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
+using Keva.Node.Security;
+using Keva.Node.Services.Access;
+using Keva.Node.Services.Keys;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary><c>/v1/locks</c>: GET shows locks, POST acquires one for a session, and DELETE releases it or revokes its holder.</summary>
 internal sealed class LocksEndpoint

@@ -1,13 +1,13 @@
 using System.Text;
 using Keva.Api;
-using Keva.Node.Access;
 using Keva.Node.Contracts;
-using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Service.Queues;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
+using Keva.Node.Services.Queues;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary>Serves <c>GET /v1/queues</c>: counts the jobs of the queues that the caller may read.</summary>
 /// <param name="store">The store, without any check of rights.</param>

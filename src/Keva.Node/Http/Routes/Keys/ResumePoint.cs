@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary>
 /// Where a client resumes a watch. With <c>12</c>, the client has all changes up to revision 12. With <c>12.3</c>, it also has the first

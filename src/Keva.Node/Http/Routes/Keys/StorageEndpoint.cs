@@ -1,15 +1,15 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Keva.Node.Contracts;
-using Keva.Node.Fronts.Http.Answers;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Service.Keys;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
+using Keva.Node.Services.Keys;
 using Keva.Store.Commands;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary><c>/v1/storage/key/{key}</c>: reads and writes one key. The body is the value, without any encoding.</summary>
 /// <param name="limits">The longest key and the longest value.</param>

@@ -1,11 +1,11 @@
-using Keva.Node.Access;
 using Keva.Node.Contracts;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary>
 /// <c>/v1/storage/keys</c>: GET returns a page of keys, optionally with their values. DELETE deletes all keys with a prefix.

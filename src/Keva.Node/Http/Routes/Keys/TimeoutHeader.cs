@@ -1,9 +1,10 @@
 using Keva.Node.Contracts;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary>Handles <c>Keva-Timeout</c>, which says how long the client waits for the answer to a write.</summary>
 internal static class TimeoutHeader

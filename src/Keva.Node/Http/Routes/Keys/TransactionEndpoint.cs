@@ -1,15 +1,15 @@
 using System.Text.Json;
 using Keva.Node.Contracts;
-using Keva.Node.Fronts.Http.Answers;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
 using Keva.Node.Group.Requests;
-using Keva.Node.Service.Keys;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
+using Keva.Node.Services.Keys;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary><c>POST /v1/storage/txn</c>: atomically runs one list of commands if all conditions hold, and another list otherwise.</summary>
 internal sealed class TransactionEndpoint(KevaHttpOptions options)

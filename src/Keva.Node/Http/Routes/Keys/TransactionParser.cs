@@ -7,12 +7,11 @@ using System.Text.Json;
 using System.Text.Unicode;
 using Keva.Node.Base.Text;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Service.Keys;
+using Keva.Node.Services.Keys;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary>
 /// A strict parser for transactions such as <c>{"if":[…],"then":[…],"else":[…]}</c>. If a property is unknown, appears twice, is missing or

@@ -1,7 +1,7 @@
 using System.Buffers;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary>
 /// Recognises the batches of sets that .NET clients up to 1.0.0 send without <c>Keva-Batch</c>, while they know no layout. Such a batch

@@ -1,14 +1,13 @@
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Keva.Api;
-using Keva.Node.Access;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Service.Versions;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
+using Keva.Node.Services.Versions;
 using Keva.Store.Versions;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary><c>/v1/versions</c>: GET lists the rules for versions, PUT makes or changes a rule, and DELETE drops one.</summary>
 internal sealed class VersionRulesEndpoint(VersionRuleService versions)

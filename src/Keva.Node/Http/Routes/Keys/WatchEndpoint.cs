@@ -1,16 +1,15 @@
 using System.Globalization;
 using System.Text.Json;
-using Keva.Node.Access;
 using Keva.Node.Contracts;
-using Keva.Node.Fronts.Http.Answers;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 using Keva.Node.Watching;
 using Keva.Store;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary>
 /// <c>GET /v1/storage/watch</c>: reports changes of keys as they happen, until the client disconnects. One revision can produce several

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Keva.Node.Watching;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary>
 /// Gives the events of a watch their ids, and skips the changes that the client has. The last event of a revision always has an id. Most

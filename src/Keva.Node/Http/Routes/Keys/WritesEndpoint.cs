@@ -1,11 +1,12 @@
 using Keva.Node.Contracts;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 using Keva.Store.Batches;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Routes.Keys;
+namespace Keva.Node.Http.Routes.Keys;
 
 /// <summary><c>POST /v1/storage/writes</c>: runs a <see cref="WriteBatch"/> of the .NET client. Request and answer are binary.</summary>
 internal sealed class WritesEndpoint(KevaHttpOptions options)

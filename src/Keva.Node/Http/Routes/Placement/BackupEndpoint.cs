@@ -1,16 +1,15 @@
 using System.IO.Pipelines;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Access;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Transfer;
 using Keva.Node.Contracts;
-using Keva.Node.Copies;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Recovery.Backups;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Fronts.Http.Routes.Placement;
+namespace Keva.Node.Http.Routes.Placement;
 
 /// <summary>
 /// <c>GET /v1/backup</c>: sends the data as it was at one revision (see <see cref="BackupSource"/>). Records that are valid only in this

@@ -1,17 +1,17 @@
 using System.Buffers;
 using System.Globalization;
 using Keva.Api;
-using Keva.Node.Access;
+using Keva.Node.Backups.Copies;
 using Keva.Node.Base;
-using Keva.Node.Contracts;
-using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Recovery.Following;
-using Keva.Node.Service.Operations;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
+using Keva.Node.Services.Operations;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Routes.Placement;
+namespace Keva.Node.Http.Routes.Placement;
 
 /// <summary><c>GET /v1/backup/files</c>: the backups and changes of this node, or of the member that <c>node</c> names.</summary>
 /// <param name="findFiles">Returns null if the node has no backup directory.</param>

@@ -1,13 +1,12 @@
-using Keva.Node.Access;
+using Keva.Node.Backups.Copies;
 using Keva.Node.Base;
 using Keva.Node.Base.Text;
-using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Recovery.Following;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Routes.Placement;
+namespace Keva.Node.Http.Routes.Placement;
 
 /// <summary>The routes for the reports of <c>keva backup follow</c>, and for <c>keva backup retire</c>.</summary>
 internal sealed class FollowersEndpoint(FollowerRegistry followers)

@@ -1,9 +1,9 @@
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Service.Access;
+using Keva.Node.Http.Server;
+using Keva.Node.Services.Access;
 using Keva.Store.Layouts;
 
-namespace Keva.Node.Fronts.Http.Routes.Placement;
+namespace Keva.Node.Http.Routes.Placement;
 
 /// <summary>The rights that a request needs beside those of its route.</summary>
 internal static class GroupRights

@@ -1,10 +1,10 @@
 using Keva.Api;
-using Keva.Node.Access;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 using Keva.Node.Recovery.Repairs;
 
-namespace Keva.Node.Fronts.Http.Routes.Placement;
+namespace Keva.Node.Http.Routes.Placement;
 
 /// <summary>Serves <c>GET /v1/replicas</c>. A layout contains the names of keys, so only an administrator may ask.</summary>
 internal sealed class ReplicasEndpoint(ReplicaInventory replicas)

@@ -2,18 +2,17 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Keva.Api;
 using Keva.Journal;
-using Keva.Node.Access;
-using Keva.Node.Copies;
-using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Backups.Files;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Recovery.Repairs;
 using Keva.Node.Recovery.Restores;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Routes.Placement;
+namespace Keva.Node.Http.Routes.Placement;
 
 /// <summary>
 /// <c>PUT /v1/restore/cache/</c>: restores one space from the backup in the body. With <c>dry-run=true</c>, the node reads only the

@@ -1,12 +1,12 @@
 using System.Text;
 using Keva.Api;
-using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Health;
+using Keva.Node.Http.Routes.Cluster;
 using Keva.Node.Recovery.Repairs;
 using Keva.Node.Routing;
-using Keva.Store;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Fronts.Http.Routes.Placement;
+namespace Keva.Node.Http.Routes.Placement;
 
 /// <summary>Builds the answers of <see cref="SpacesEndpoint"/>.</summary>
 internal static class SpaceModels

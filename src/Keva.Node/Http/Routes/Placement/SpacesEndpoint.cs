@@ -1,17 +1,17 @@
 using Akka.Actor;
 using Keva.Api;
-using Keva.Node.Access;
-using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 using Keva.Node.Placement.Replicas;
-using Keva.Node.Platform.Security;
 using Keva.Node.Recovery.Repairs;
 using Keva.Node.Routing;
-using Keva.Store;
+using Keva.Node.Security;
+using Keva.Store.Spaces;
 using Microsoft.AspNetCore.Http;
 
-namespace Keva.Node.Fronts.Http.Routes.Placement;
+namespace Keva.Node.Http.Routes.Placement;
 
 /// <summary>
 /// Serves <c>/v1/spaces</c>. GET lists the spaces. On a path such as <c>/v1/spaces/cache/</c>, PUT creates the space with that prefix,

@@ -1,16 +1,16 @@
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Keva.Api;
-using Keva.Node.Access;
-using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Requests;
+using Keva.Node.Http.Server;
 using Keva.Node.Placement.Moves;
 using Keva.Node.Routing;
-using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Fronts.Http.Routes.Placement;
+namespace Keva.Node.Http.Routes.Placement;
 
 /// <summary>Serves <c>/v1/spread</c>. GET shows where the keys are, PUT spreads keys, and DELETE brings them back to group 0.</summary>
 internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder views, LayoutOperations operations)

@@ -1,15 +1,15 @@
 using System.Text;
 using Keva.Api;
-using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
+using Keva.Node.Http.Answers;
 using Keva.Node.Placement.Moves;
-using Keva.Node.Platform.Security;
-using Keva.Node.Platform.Telemetry.Warnings;
-using Keva.Store;
+using Keva.Node.Security;
+using Keva.Node.Telemetry.Warnings;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
-namespace Keva.Node.Fronts.Http.Routes.Placement;
+namespace Keva.Node.Http.Routes.Placement;
 
 /// <summary>Builds the answer to <c>GET /v1/spread</c>.</summary>
 internal static class SpreadModels

@@ -1,7 +1,7 @@
-using Keva.Node.Recovery.Changes;
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Schedule;
 
-namespace Keva.Tests.Node.Recovery.Changes;
+namespace Keva.Tests.Node.Backups.Changes;
 
 /// <summary>The backups 1, 2 and 4 have 400 bytes each. Backup 3 has failed. After each attempt came 100 bytes of changes.</summary>
 public sealed class ChangeRetentionTests

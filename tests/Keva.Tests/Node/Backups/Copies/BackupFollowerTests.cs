@@ -1,8 +1,8 @@
 using Keva.Api;
-using Keva.Node.Recovery.Following;
+using Keva.Node.Backups.Copies;
 using Keva.Simulator.Backups;
 
-namespace Keva.Tests.Node.Recovery.Following;
+namespace Keva.Tests.Node.Backups.Copies;
 
 /// <summary>From which of three nodes a follower copies.</summary>
 public sealed class BackupFollowerTests : IDisposable

@@ -1,9 +1,9 @@
 using Keva.Api;
+using Keva.Node.Backups.Copies;
 using Keva.Node.Gateway;
-using Keva.Node.Recovery.Following;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 
-namespace Keva.Tests.Node.Recovery.Following;
+namespace Keva.Tests.Node.Backups.Copies;
 
 public sealed class FollowerRegistryTests
 {

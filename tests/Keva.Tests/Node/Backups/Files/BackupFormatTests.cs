@@ -1,11 +1,10 @@
 using System.Buffers.Binary;
 using System.Text;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
 using Keva.Node.Group.Checkpoints;
-using Keva.Node.Placement.Backups;
 using Keva.Store;
 
-namespace Keva.Tests.Node.Placement.Backups;
+namespace Keva.Tests.Node.Backups.Files;
 
 public sealed class BackupFormatTests
 {

@@ -1,13 +1,12 @@
 using System.Text;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Backups;
 using Keva.Store;
 using Keva.Store.Layouts;
 using Keva.Store.Versions;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 
-namespace Keva.Tests.Node.Placement.Backups;
+namespace Keva.Tests.Node.Backups.Files;
 
 public sealed class BackupSourceTests
 {

@@ -3,7 +3,7 @@ using Keva.Journal.Checkpoints;
 using Keva.Raft;
 using Keva.Raft.Membership;
 
-namespace Keva.Tests.Node.Placement.Backups;
+namespace Keva.Tests.Node.Backups.Files;
 
 /// <summary>A snapshot with the given keys.</summary>
 internal sealed class FakeSnapshot(string[] keys, int chunk, long revision) : ICheckpointSnapshot

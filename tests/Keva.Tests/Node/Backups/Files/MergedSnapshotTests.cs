@@ -1,9 +1,9 @@
 using System.Text;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Placement.Backups;
+using Keva.Node.Backups.Files;
 using Keva.Store.Layouts;
 
-namespace Keva.Tests.Node.Placement.Backups;
+namespace Keva.Tests.Node.Backups.Files;
 
 public sealed class MergedSnapshotTests
 {

@@ -1,11 +1,11 @@
 using System.Text;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Backups.Files;
 using Keva.Node.Group.State;
-using Keva.Node.Placement.Backups;
 using Keva.Raft;
 using Keva.Store;
 
-namespace Keva.Tests.Node.Placement.Backups;
+namespace Keva.Tests.Node.Backups.Files;
 
 public sealed class RewoundSnapshotTests
 {

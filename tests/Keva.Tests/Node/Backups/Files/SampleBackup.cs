@@ -1,12 +1,11 @@
 using System.Text;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
 using Keva.Node.Group.Checkpoints;
-using Keva.Node.Placement.Backups;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Tests.Node.Placement.Backups;
+namespace Keva.Tests.Node.Backups.Files;
 
 /// <summary>A small store with a record of each kind, and backups of it.</summary>
 internal static class SampleBackup

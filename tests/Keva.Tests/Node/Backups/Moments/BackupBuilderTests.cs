@@ -1,13 +1,13 @@
-using Keva.Node.Copies;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Moments;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Moments;
+using Keva.Node.Backups.Transfer;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Tests.Journal.Support;
-using Keva.Tests.Node.Placement.Backups;
-using static Keva.Tests.Node.Recovery.Moments.SampleChain;
+using Keva.Tests.Node.Backups.Files;
+using static Keva.Tests.Node.Backups.Moments.SampleChain;
 
-namespace Keva.Tests.Node.Recovery.Moments;
+namespace Keva.Tests.Node.Backups.Moments;
 
 public sealed class BackupBuilderTests : IDisposable
 {

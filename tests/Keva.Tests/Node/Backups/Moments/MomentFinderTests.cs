@@ -1,11 +1,11 @@
-using Keva.Node.Copies;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Moments;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Moments;
+using Keva.Node.Backups.Transfer;
 using Keva.Tests.Journal.Support;
-using Keva.Tests.Node.Placement.Backups;
-using static Keva.Tests.Node.Recovery.Moments.SampleChain;
+using Keva.Tests.Node.Backups.Files;
+using static Keva.Tests.Node.Backups.Moments.SampleChain;
 
-namespace Keva.Tests.Node.Recovery.Moments;
+namespace Keva.Tests.Node.Backups.Moments;
 
 /// <summary>Each test has a backup of revision 1, and three change files with two moments each. Revision N comes at second N - 1.</summary>
 public sealed class MomentFinderTests : IDisposable

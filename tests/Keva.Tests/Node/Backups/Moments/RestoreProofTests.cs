@@ -1,12 +1,12 @@
-using Keva.Node.Placement.Backups;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Changes;
-using Keva.Node.Recovery.Moments;
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Moments;
+using Keva.Node.Backups.Schedule;
+using Keva.Node.Backups.Transfer;
 using Keva.Tests.Journal.Support;
-using static Keva.Tests.Node.Recovery.Moments.SampleChain;
+using static Keva.Tests.Node.Backups.Moments.SampleChain;
 
-namespace Keva.Tests.Node.Recovery.Moments;
+namespace Keva.Tests.Node.Backups.Moments;
 
 /// <summary>A restore to a time needs a proof. Each chain begins at revision 0, and gets one revision in each second.</summary>
 public sealed class RestoreProofTests : IDisposable

@@ -1,7 +1,7 @@
 using System.Globalization;
-using Keva.Node.Recovery.Moments;
+using Keva.Node.Backups.Moments;
 
-namespace Keva.Tests.Node.Recovery.Moments;
+namespace Keva.Tests.Node.Backups.Moments;
 
 public sealed class RestoreTargetTests
 {

@@ -1,17 +1,16 @@
 using System.Buffers;
 using System.Text;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Moments;
+using Keva.Node.Backups.Transfer;
 using Keva.Node.Group.Checkpoints;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Changes;
-using Keva.Node.Recovery.Moments;
 using Keva.Store;
 using Keva.Store.Backups;
 using Keva.Store.Commands;
-using Keva.Tests.Node.Placement.Backups;
+using Keva.Tests.Node.Backups.Files;
 
-namespace Keva.Tests.Node.Recovery.Moments;
+namespace Keva.Tests.Node.Backups.Moments;
 
 /// <summary>A store that writes backups and change files into a directory, step by step. Its moments are a second apart.</summary>
 internal sealed class SampleChain : IChangeSink

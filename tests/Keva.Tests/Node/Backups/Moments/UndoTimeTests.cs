@@ -1,12 +1,12 @@
 using System.Globalization;
 using System.Text;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Moments;
+using Keva.Node.Backups.Moments;
+using Keva.Node.Backups.Transfer;
 using Keva.Store.Commands;
 using Keva.Tests.Journal.Support;
-using static Keva.Tests.Node.Recovery.Moments.SampleChain;
+using static Keva.Tests.Node.Backups.Moments.SampleChain;
 
-namespace Keva.Tests.Node.Recovery.Moments;
+namespace Keva.Tests.Node.Backups.Moments;
 
 /// <summary>Two nodes save the same writes, at different moments. Both begin with a backup in which the key has the value 0.</summary>
 public sealed class UndoTimeTests : IDisposable

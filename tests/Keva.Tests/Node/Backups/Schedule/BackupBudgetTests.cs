@@ -1,8 +1,8 @@
-using Keva.Node.Platform.Telemetry.Measuring;
-using Keva.Node.Recovery.Changes;
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Schedule;
+using Keva.Node.Telemetry.Measuring;
 
-namespace Keva.Tests.Node.Recovery.Scheduled;
+namespace Keva.Tests.Node.Backups.Schedule;
 
 /// <summary>The node has the backups 1 to 3 of 10 MiB each. After each came 100 MiB of changes. Its reserve is 1 GiB.</summary>
 public sealed class BackupBudgetTests

@@ -1,6 +1,6 @@
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Backups.Schedule;
 
-namespace Keva.Tests.Node.Recovery.Scheduled;
+namespace Keva.Tests.Node.Backups.Schedule;
 
 public sealed class BackupDirectoryTests
 {

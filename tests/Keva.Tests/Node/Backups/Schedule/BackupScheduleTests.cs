@@ -1,7 +1,7 @@
-using Keva.Node.Platform.Telemetry.Measuring;
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Backups.Schedule;
+using Keva.Node.Telemetry.Measuring;
 
-namespace Keva.Tests.Node.Recovery.Scheduled;
+namespace Keva.Tests.Node.Backups.Schedule;
 
 /// <summary>When a node backs up, what it deletes, and when it warns.</summary>
 public sealed class BackupScheduleTests

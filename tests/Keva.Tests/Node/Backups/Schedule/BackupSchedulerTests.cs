@@ -1,16 +1,15 @@
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Moments;
+using Keva.Node.Backups.Schedule;
+using Keva.Node.Backups.Transfer;
 using Keva.Node.Hosting;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Platform.Telemetry.Measuring;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Recovery.Moments;
-using Keva.Node.Recovery.Scheduled;
+using Keva.Node.Telemetry.Measuring;
 using Keva.Tests.Journal.Support;
-using Keva.Tests.Node.Fronts.Http;
-using Keva.Tests.Node.Placement.Backups;
+using Keva.Tests.Node.Backups.Files;
+using Keva.Tests.Node.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Keva.Tests.Node.Recovery.Scheduled;
+namespace Keva.Tests.Node.Backups.Schedule;
 
 /// <summary>Scheduled backups into a real directory. Each test begins with one good backup, and the node keeps only one.</summary>
 public sealed class BackupSchedulerTests : IAsyncLifetime

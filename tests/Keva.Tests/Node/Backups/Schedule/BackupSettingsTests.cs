@@ -2,7 +2,7 @@ using Keva.Node.Configuration;
 using Keva.Node.Hosting.Settings;
 using Keva.Tests.Node.Configuration;
 
-namespace Keva.Tests.Node.Recovery.Scheduled;
+namespace Keva.Tests.Node.Backups.Schedule;
 
 public sealed class BackupSettingsTests
 {

@@ -1,6 +1,6 @@
-using Keva.Node.Recovery.Backups;
+using Keva.Node.Backups.Transfer;
 
-namespace Keva.Tests.Node.Recovery.Backups;
+namespace Keva.Tests.Node.Backups.Transfer;
 
 public sealed class BackupThrottleTests
 {

@@ -2,20 +2,19 @@ using System.Collections.Concurrent;
 using System.Text;
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Consensus;
+using Keva.Node.Backups.Files;
+using Keva.Node.Backups.Transfer;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Recovery.Backups;
-using Keva.Node.Remoting;
 using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
 using Keva.Raft.Messages;
+using Keva.Tests.Node.Backups.Files;
 using Keva.Tests.Node.Dispatch;
-using Keva.Tests.Node.Placement.Backups;
 using Keva.Tests.Node.Routing.Forwarding;
 
-namespace Keva.Tests.Node.Recovery.Backups;
+namespace Keva.Tests.Node.Backups.Transfer;
 
 /// <summary>A node without a replica of a space reads a snapshot of the space from a member.</summary>
 public sealed class RemoteSnapshotTests : IDisposable

@@ -2,6 +2,7 @@ using System.Text;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
 using Keva.Node.Configuration.Layers;
+using Keva.Node.Hosting.Settings;
 
 namespace Keva.Tests.Node.Configuration.Hocon;
 

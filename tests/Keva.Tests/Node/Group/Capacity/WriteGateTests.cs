@@ -1,5 +1,5 @@
 using Keva.Node.Group.Capacity;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Store;

@@ -1,9 +1,12 @@
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Node.Configuration;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Dispatch;
+using Keva.Node.Group;
 using Keva.Node.Group.Checkpoints;
-using Keva.Node.State;
+using Keva.Node.Hosting.Settings;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;

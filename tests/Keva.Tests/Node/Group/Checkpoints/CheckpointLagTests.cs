@@ -1,7 +1,7 @@
 using Keva.Node.Configuration;
 using Keva.Node.Group.Checkpoints;
 using Keva.Node.Hosting.Settings;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 using Keva.Raft;
 using Keva.Tests.Node.Group.Capacity;
 

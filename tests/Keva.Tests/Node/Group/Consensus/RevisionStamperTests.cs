@@ -1,5 +1,5 @@
-using Keva.Node.Consensus;
 using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Group.Consensus;
 using Keva.Raft;
 using Keva.Raft.Messages;

@@ -1,8 +1,9 @@
 using System.Threading.Channels;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Events;
+using Keva.Node.Group.Events;
 using Keva.Raft;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 
 namespace Keva.Tests.Node.Group.Events;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Keva.Node.Group.Feeds;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 using Keva.Store;
 using Keva.Store.Backups;
 using Keva.Store.Commands;

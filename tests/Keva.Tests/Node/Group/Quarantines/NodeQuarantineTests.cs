@@ -2,7 +2,6 @@ using System.Text;
 using Keva.Node.Contracts;
 using Keva.Node.Group.Quarantines;
 using Keva.Node.Health;
-using Keva.Node.Remoting;
 using Keva.Raft;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -3,7 +3,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Store.Commands;
 using Keva.Tests.Node.Dispatch;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 
 namespace Keva.Tests.Node.Group.Requests;
 

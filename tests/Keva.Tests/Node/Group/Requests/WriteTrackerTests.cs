@@ -1,4 +1,4 @@
-using Keva.Node.Consensus;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Routing.Forwarding;

@@ -1,8 +1,9 @@
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
-using Keva.Node.State;
+using Keva.Node.Group.Snapshots;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;

@@ -1,6 +1,6 @@
 using System.Text;
 using Keva.Node.Gateway;
-using Keva.Node.State;
+using Keva.Node.Group.State;
 using Keva.Tests.Store;
 
 namespace Keva.Tests.Node.Group.State;

@@ -1,11 +1,12 @@
-using Keva.Node.Consensus;
-using Keva.Node.Group.Membership;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Group.Upgrades;
+using Keva.Node.Transport;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store.Commands;
 
-namespace Keva.Tests.Node.Group.Membership;
+namespace Keva.Tests.Node.Group.Upgrades;
 
 /// <summary>During a rolling upgrade, a cluster writes only commands that all its nodes can read.</summary>
 public sealed class CommandVersionPolicyTests

@@ -2,6 +2,7 @@ using System.Text;
 using Keva.Node.Group.Watching;
 using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 
 namespace Keva.Tests.Node.Group.Watching;
 

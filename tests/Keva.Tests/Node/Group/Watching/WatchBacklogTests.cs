@@ -1,5 +1,5 @@
 using Keva.Node.Contracts;
-using Keva.Node.Platform.Memory;
+using Keva.Node.Memory;
 using Keva.Node.Watching;
 using Keva.Store;
 

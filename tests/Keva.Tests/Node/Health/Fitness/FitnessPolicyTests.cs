@@ -1,8 +1,8 @@
-using Keva.Node.Platform.Fitness;
+using Keva.Node.Health.Fitness;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
-namespace Keva.Tests.Node.Platform.Fitness;
+namespace Keva.Tests.Node.Health.Fitness;
 
 public sealed class FitnessPolicyTests
 {

@@ -1,8 +1,8 @@
 using System.IO.Pipelines;
 using System.Net.Sockets;
-using Keva.Node.Fronts.Http.Connections;
+using Keva.Node.Http.Connections;
 
-namespace Keva.Tests.Node.Fronts.Http.Connections;
+namespace Keva.Tests.Node.Http.Connections;
 
 public sealed class UserSocketStreamTests
 {

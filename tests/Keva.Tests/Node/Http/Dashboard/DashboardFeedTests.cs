@@ -1,6 +1,6 @@
-using Keva.Node.Fronts.Http.Dashboard;
+using Keva.Node.Http.Dashboard;
 
-namespace Keva.Tests.Node.Fronts.Http.Dashboard;
+namespace Keva.Tests.Node.Http.Dashboard;
 
 public sealed class DashboardFeedTests
 {

@@ -1,8 +1,8 @@
 using System.Text.RegularExpressions;
-using Keva.Node.Fronts.Http.Dashboard;
 using Keva.Node.Gateway;
+using Keva.Node.Http.Dashboard;
 
-namespace Keva.Tests.Node.Fronts.Http.Dashboard;
+namespace Keva.Tests.Node.Http.Dashboard;
 
 public sealed class DashboardPageTests
 {

@@ -1,8 +1,8 @@
 using System.Text.Json;
-using Keva.Node.Fronts.Http.Dashboard;
-using Keva.Node.Gateway.Events;
+using Keva.Node.Contracts;
+using Keva.Node.Http.Dashboard;
 
-namespace Keva.Tests.Node.Fronts.Http.Dashboard;
+namespace Keva.Tests.Node.Http.Dashboard;
 
 public sealed class DashboardStreamTests : IAsyncLifetime
 {

@@ -1,8 +1,8 @@
 using Keva.Node.Gateway;
-using Keva.Node.State;
+using Keva.Node.Group.State;
 using Keva.Tests.Store;
 
-namespace Keva.Tests.Node.Fronts.Http.Dashboard;
+namespace Keva.Tests.Node.Http.Dashboard;
 
 /// <summary>A store that a test fills. It lists keys in the same way as the store's actor.</summary>
 internal sealed class FakeDashboardStore

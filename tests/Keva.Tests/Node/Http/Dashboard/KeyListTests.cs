@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Keva.Node.Fronts.Http.Dashboard;
+using Keva.Node.Http.Dashboard;
 
-namespace Keva.Tests.Node.Fronts.Http.Dashboard;
+namespace Keva.Tests.Node.Http.Dashboard;
 
 public sealed class KeyListTests : IAsyncLifetime
 {

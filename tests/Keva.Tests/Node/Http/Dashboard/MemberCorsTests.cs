@@ -1,8 +1,7 @@
 using System.Text.RegularExpressions;
-using Keva.Node.Access;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Server;
 
-namespace Keva.Tests.Node.Fronts.Http.Dashboard;
+namespace Keva.Tests.Node.Http.Dashboard;
 
 /// <summary>The members are 127.0.0.1:3801 (host1, the leader), 127.0.0.1:3801 and 127.0.0.1:3802.</summary>
 public sealed partial class MemberCorsTests : IAsyncLifetime

@@ -1,9 +1,9 @@
 using Keva.Journal;
-using Keva.Node.Fronts.Http.Dashboard;
-using Keva.Node.Platform.Telemetry.Measuring;
+using Keva.Node.Http.Dashboard;
+using Keva.Node.Telemetry.Measuring;
 using Keva.Node.Telemetry.Warnings;
 
-namespace Keva.Tests.Node.Fronts.Http.Dashboard;
+namespace Keva.Tests.Node.Http.Dashboard;
 
 /// <summary>Takes samples that differ in the revision of the store: the first has 1.</summary>
 internal sealed class ScriptedDashboardSource : IDashboardSource

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
-using Keva.Node.Fronts.Http.Dashboard;
-using Keva.Node.Gateway.Http;
+using Keva.Node.Http.Dashboard;
+using Keva.Node.Telemetry.Measuring;
 
-namespace Keva.Tests.Node.Fronts.Http.Dashboard;
+namespace Keva.Tests.Node.Http.Dashboard;
 
 public sealed class TrafficMeterTests : IDisposable
 {

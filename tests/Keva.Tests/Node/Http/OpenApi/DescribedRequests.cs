@@ -1,9 +1,9 @@
 using System.Text;
 using Keva.Client;
 using Keva.Client.Requests.Writes;
-using Keva.Node.Fronts.Http.Routes.Keys;
+using Keva.Node.Http.Routes.Keys;
 
-namespace Keva.Tests.Node.Fronts.Http.OpenApi;
+namespace Keva.Tests.Node.Http.OpenApi;
 
 /// <summary>A request, and the status that a single-node cluster returns for it.</summary>
 internal sealed record DescribedRequest(

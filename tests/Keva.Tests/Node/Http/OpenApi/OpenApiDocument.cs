@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Keva.Tests.Node.Fronts.Http.OpenApi;
+namespace Keva.Tests.Node.Http.OpenApi;
 
 /// <summary>A method on a path, as the description has it.</summary>
 internal sealed record OpenApiOperation(string Path, string Method, JsonElement Element)

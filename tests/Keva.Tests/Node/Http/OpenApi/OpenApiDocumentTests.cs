@@ -1,13 +1,14 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Keva.Node.Fronts.Http.Routes.Cluster;
+using Keva.Node.Base;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Events;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Hosting;
+using Keva.Node.Http.Answers;
+using Keva.Node.Http.Routes.Cluster;
+using Keva.Node.Http.Routes.Keys;
 
-namespace Keva.Tests.Node.Fronts.Http.OpenApi;
+namespace Keva.Tests.Node.Http.OpenApi;
 
 /// <summary>The OpenAPI description is well-formed and describes errors correctly.</summary>
 public sealed partial class OpenApiDocumentTests : IAsyncLifetime

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Keva.Tests.Node.Fronts.Http.OpenApi;
+namespace Keva.Tests.Node.Http.OpenApi;
 
 /// <summary>
 /// The OpenAPI description avoids the constructs that break generators of clients. The release gate runs the generators themselves, in

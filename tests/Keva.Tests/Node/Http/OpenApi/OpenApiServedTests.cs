@@ -1,10 +1,10 @@
 using System.Net.Http.Headers;
 using System.Text;
-using Keva.Node.Fronts.Http.Routes.Keys;
 using Keva.Node.Gateway;
-using Keva.Node.Gossip.Http;
+using Keva.Node.Http.Routes.Gossip;
+using Keva.Node.Http.Routes.Keys;
 
-namespace Keva.Tests.Node.Fronts.Http.OpenApi;
+namespace Keva.Tests.Node.Http.OpenApi;
 
 /// <summary>Compares the OpenAPI description with what a node serves.</summary>
 public sealed class OpenApiServedTests(SingleNode alone) : IClassFixture<SingleNode>, IAsyncLifetime

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Keva.Tests.Node.Fronts.Http.OpenApi;
+namespace Keva.Tests.Node.Http.OpenApi;
 
 /// <summary>Compares a real response with its OpenAPI description.</summary>
 internal sealed class ResponseValidator(OpenApiDocument document)

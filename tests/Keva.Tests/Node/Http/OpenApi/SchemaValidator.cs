@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Keva.Tests.Node.Fronts.Http.OpenApi;
+namespace Keva.Tests.Node.Http.OpenApi;
 
 /// <summary>
 /// Validates JSON against the schema features that the description uses. The check is stricter than the schemas: an undescribed property

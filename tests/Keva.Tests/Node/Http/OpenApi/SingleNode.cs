@@ -3,7 +3,7 @@ using Keva.Node.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace Keva.Tests.Node.Fronts.Http.OpenApi;
+namespace Keva.Tests.Node.Http.OpenApi;
 
 /// <summary>A real node that serves all routes and forms a single-node cluster.</summary>
 public sealed class SingleNode : IAsyncLifetime

@@ -1,13 +1,14 @@
 using System.Collections.Immutable;
 using Keva.Node.Clustering;
-using Keva.Node.Gossip;
-using Keva.Node.Platform.Clustering;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Membership.Clustering;
 using Keva.Raft;
 using Keva.Raft.Membership;
+using Keva.Serf;
 using GossipStatus = Keva.Serf.MemberStatus;
 
-namespace Keva.Tests.Node.Platform.Clustering;
+namespace Keva.Tests.Node.Membership.Clustering;
 
 /// <summary>How a node takes part in the Akka cluster. The node under test is node 1, in its run 10.</summary>
 public sealed class ActorClusterMembershipTests

@@ -1,8 +1,8 @@
-using Keva.Node.Clustering;
+using Keva.Node.Contracts;
 using Keva.Raft;
 using Keva.Raft.Membership;
 
-namespace Keva.Tests.Node.Platform.Clustering;
+namespace Keva.Tests.Node.Membership.Clustering;
 
 /// <summary>Records a node's calls to the Akka cluster.</summary>
 internal sealed class FakeActorCluster(NodeRun self) : IActorCluster

@@ -1,8 +1,8 @@
-using Keva.Node.Membership;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Membership.Joining;
 using Keva.Raft;
 
-namespace Keva.Tests.Node.Platform.Bootstrap;
+namespace Keva.Tests.Node.Membership.Joining;
 
 public sealed class ClusterFormationTests
 {

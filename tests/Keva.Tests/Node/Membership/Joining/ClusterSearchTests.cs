@@ -1,10 +1,11 @@
-using Keva.Node.Gossip;
-using Keva.Node.Membership;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Membership.Joining;
 using Keva.Raft;
+using Keva.Serf;
 using GossipStatus = Keva.Serf.MemberStatus;
 
-namespace Keva.Tests.Node.Platform.Bootstrap;
+namespace Keva.Tests.Node.Membership.Joining;
 
 public sealed class ClusterSearchTests
 {

@@ -1,12 +1,14 @@
+using Keva.Node.Base.Network;
 using Keva.Node.Configuration;
-using Keva.Node.Gossip;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Hosting.Settings;
-using Keva.Node.Platform.Bootstrap;
-using Keva.Node.Remoting;
+using Keva.Node.Membership.Joining;
 using Keva.Raft;
+using Keva.Serf;
 using GossipStatus = Keva.Serf.MemberStatus;
 
-namespace Keva.Tests.Node.Platform.Bootstrap;
+namespace Keva.Tests.Node.Membership.Joining;
 
 /// <summary>Five nodes are started to join each other, and three are to form the cluster.</summary>
 public sealed class ClusterSelectionTests

@@ -1,10 +1,10 @@
 using Keva.Journal.Directories;
-using Keva.Node.Hosting;
-using Keva.Node.Membership;
-using Keva.Node.Platform.Bootstrap;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Membership.Joining;
 using Keva.Simulator.Actors;
 
-namespace Keva.Tests.Node.Platform.Bootstrap;
+namespace Keva.Tests.Node.Membership.Joining;
 
 /// <summary>A leader relies on a node's election timeout, even after the node has restarted with a shorter one.</summary>
 public sealed class ConsensusStartTests

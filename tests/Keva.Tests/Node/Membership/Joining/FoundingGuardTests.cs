@@ -1,11 +1,12 @@
 using Keva.Node.Configuration;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Membership;
-using Keva.Node.Platform.Bootstrap;
-using Keva.Node.Remoting;
+using Keva.Node.Membership.Joining;
 using Keva.Raft;
 
-namespace Keva.Tests.Node.Platform.Bootstrap;
+namespace Keva.Tests.Node.Membership.Joining;
 
 public sealed class FoundingGuardTests
 {

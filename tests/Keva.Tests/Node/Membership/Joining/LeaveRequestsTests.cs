@@ -1,14 +1,12 @@
 using Akka.Actor;
-using Keva.Node.Consensus;
-using Keva.Node.Gossip;
-using Keva.Node.Membership;
-using Keva.Node.Platform.Bootstrap;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Membership.Joining;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Simulator.Actors;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Keva.Tests.Node.Platform.Bootstrap;
+namespace Keva.Tests.Node.Membership.Joining;
 
 /// <summary>What happens when somebody asks a node to leave its cluster.</summary>
 public sealed class LeaveRequestsTests

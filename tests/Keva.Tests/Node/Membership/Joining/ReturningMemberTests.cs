@@ -1,8 +1,8 @@
-using Keva.Node.Platform.Bootstrap;
+using Keva.Node.Membership.Joining;
 using Keva.Raft;
 using Keva.Raft.Membership;
 
-namespace Keva.Tests.Node.Platform.Bootstrap;
+namespace Keva.Tests.Node.Membership.Joining;
 
 public sealed class ReturningMemberTests
 {

@@ -1,11 +1,11 @@
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Removals;
+using Keva.Node.Membership.Removals;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Tests.Node.Health;
 using static Keva.Tests.Node.Health.ClusterHealthModel;
 
-namespace Keva.Tests.Node.Placement.Removals;
+namespace Keva.Tests.Node.Membership.Removals;
 
 /// <summary>When a member may be removed from a cluster with spaces.</summary>
 public sealed class RemovalTests

@@ -1,12 +1,13 @@
 using Keva.Node.Clustering;
-using Keva.Node.Gossip;
-using Keva.Node.Group.Membership;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Membership.Votes;
 using Keva.Raft;
 using Keva.Raft.Membership;
+using Keva.Serf;
 using GossipStatus = Keva.Serf.MemberStatus;
 
-namespace Keva.Tests.Node.Group.Membership;
+namespace Keva.Tests.Node.Membership.Votes;
 
 /// <summary>
 /// What a leader writes to the log about the Akka cluster. Node 1 leads, in its run 10. Nodes 1 to 3 are members.

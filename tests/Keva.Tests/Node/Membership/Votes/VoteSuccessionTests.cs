@@ -1,14 +1,15 @@
-using Keva.Node.Gossip;
-using Keva.Node.Group.Membership;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Membership;
-using Keva.Node.Remoting;
+using Keva.Node.Membership.Votes;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 using Keva.Raft.Progress;
+using Keva.Serf;
 using GossipStatus = Keva.Serf.MemberStatus;
 
-namespace Keva.Tests.Node.Group.Membership;
+namespace Keva.Tests.Node.Membership.Votes;
 
 /// <summary>
 /// Each word describes one member, and the first member leads. V is a voter, and L a learner. A small letter is the zone. The sign ? marks

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Net;
-using Keva.Node.Platform.Usage;
+using Keva.Node.Memory.Usage;
 
-namespace Keva.Tests.Node.Platform.Usage;
+namespace Keva.Tests.Node.Memory.Usage;
 
 public sealed class SharedLimitTests
 {

@@ -1,6 +1,6 @@
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Placement.Counters;
 
-namespace Keva.Tests.Node.Placement.Repairs;
+namespace Keva.Tests.Node.Placement.Counters;
 
 public sealed class RestoredRevisionTests
 {

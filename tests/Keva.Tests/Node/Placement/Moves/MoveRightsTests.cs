@@ -1,7 +1,7 @@
 using Keva.Api;
-using Keva.Node.Fronts.Http.Routes.Placement;
+using Keva.Node.Http.Routes.Placement;
 using Keva.Node.Placement.Moves;
-using Keva.Node.Platform.Security;
+using Keva.Node.Security;
 using Keva.Store.Layouts;
 
 namespace Keva.Tests.Node.Placement.Moves;

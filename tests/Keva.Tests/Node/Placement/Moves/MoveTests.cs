@@ -1,6 +1,7 @@
 using Keva.Node.Placement.Moves;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Idempotency;
 using Keva.Store.Layouts;
 using static Keva.Tests.Node.Placement.Moves.MovingCluster;
 

@@ -1,10 +1,12 @@
 using System.Text;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Placement.Moves;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 using Keva.Tests.Store;
 
 namespace Keva.Tests.Node.Placement.Moves;

@@ -12,7 +12,7 @@ public sealed class ReturningReplicaTests
     private const int MaxStates = 200_000;
 
     /// <summary>What a node remembers of a replica that it gave up.</summary>
-    internal enum Memory
+    internal enum Remembered
     {
         Nothing,
         TermAndVote,
@@ -31,21 +31,21 @@ public sealed class ReturningReplicaTests
 
     [Fact]
     public void Two_leaders_can_be_elected_in_one_term_if_a_node_forgets_its_vote() =>
-        Assert.NotNull(FindViolation(Memory.Nothing, group => group.HasTwoLeaders));
+        Assert.NotNull(FindViolation(Remembered.Nothing, group => group.HasTwoLeaders));
 
     [Fact]
     public void A_node_that_remembers_its_vote_but_not_its_log_elects_a_leader_that_lacks_committed_entries() =>
-        Assert.NotNull(FindViolation(Memory.TermAndVote, group => group.HasLostEntries));
+        Assert.NotNull(FindViolation(Remembered.TermAndVote, group => group.HasLostEntries));
 
     [Theory]
-    [InlineData((int)Memory.TermVoteAndEnd)]
-    [InlineData((int)Memory.Id)]
+    [InlineData((int)Remembered.TermVoteAndEnd)]
+    [InlineData((int)Remembered.Id)]
     public void A_returning_replica_is_safe_if_it_remembers_its_last_entry_or_has_a_new_id(int memory)
     {
-        var way = FindViolation((Memory)memory, group => group.IsBroken);
+        var way = FindViolation((Remembered)memory, group => group.IsBroken);
         Assert.True(way is null, $"There is a way: {string.Join("; ", way ?? [])}");
     }
 
-    private static IReadOnlyList<string>? FindViolation(Memory memory, Predicate<ReplicaMoveModel> isBroken) =>
+    private static IReadOnlyList<string>? FindViolation(Remembered memory, Predicate<ReplicaMoveModel> isBroken) =>
         ModelChecker.FindViolation(ReplicaMoveModel.Begin(memory), group => group.Next(), isBroken, MaxStates);
 }

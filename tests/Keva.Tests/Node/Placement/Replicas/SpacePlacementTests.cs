@@ -7,6 +7,7 @@ using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 using Keva.Tests.Store;
 
 namespace Keva.Tests.Node.Placement.Replicas;
@@ -79,7 +80,7 @@ public sealed class SpacePlacementTests
 
         Assert.InRange(Loads().Max() - Loads().Min(), 0, 1);
         Assert.InRange(moves, 1, (int)Math.Ceiling(3.0 * spaces * (after - before) / after));
-        Assert.All(Spaces.All, space => Assert.Equal(Keva.Store.Space.DefaultReplicas, SpaceMembers.Wanted(space).Voters.Length));
+        Assert.All(Spaces.All, space => Assert.Equal(Keva.Store.Spaces.Space.DefaultReplicas, SpaceMembers.Wanted(space).Voters.Length));
     }
 
     [Fact]

@@ -1,7 +1,7 @@
 using Keva.Node.Placement.Replicas;
 using Keva.Raft;
 using Keva.Raft.Membership;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Tests.Node.Placement.Replicas;
 

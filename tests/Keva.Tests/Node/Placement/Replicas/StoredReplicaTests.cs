@@ -1,12 +1,13 @@
-using Keva.Node.Placement.Repairs;
-using Keva.Node.State;
+using Keva.Node.Group.Checkpoints;
+using Keva.Node.Placement.Replicas;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 
-namespace Keva.Tests.Node.Recovery.Repairs;
+namespace Keva.Tests.Node.Placement.Replicas;
 
 /// <summary>Which nodes found the Raft group of a space.</summary>
 public sealed class StoredReplicaTests

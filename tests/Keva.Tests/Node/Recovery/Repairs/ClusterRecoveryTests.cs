@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text;
 using Keva.Journal.Directories;
-using Keva.Node.Offline;
-using Keva.Node.State;
+using Keva.Node.Group.Checkpoints;
+using Keva.Node.Recovery.Offline;
+using Keva.Node.Recovery.Replicas;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Log;

@@ -1,17 +1,16 @@
 using System.Text;
 using Keva.Journal;
 using Keva.Journal.Directories;
-using Keva.Node.Copies;
-using Keva.Node.Offline;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Placement.Repairs;
-using Keva.Node.Remoting;
-using Keva.Node.State;
+using Keva.Node.Backups.Files;
+using Keva.Node.Contracts;
+using Keva.Node.Group.Checkpoints;
+using Keva.Node.Placement.Counters;
+using Keva.Node.Recovery.Offline;
 using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Versions;
 using Keva.Tests.Journal.Support;
-using Keva.Tests.Node.Placement.Backups;
+using Keva.Tests.Node.Backups.Files;
 using Keva.Tests.Store;
 
 namespace Keva.Tests.Node.Recovery.Repairs;

@@ -1,9 +1,8 @@
 using Keva.Api;
-using Keva.Node.Offline;
-using Keva.Node.Placement.Backups;
+using Keva.Node.Backups.Files;
 using Keva.Node.Recovery.Repairs;
 using Keva.Store.Layouts;
-using Keva.Tests.Node.Placement.Backups;
+using Keva.Tests.Node.Backups.Files;
 
 namespace Keva.Tests.Node.Recovery.Repairs;
 

@@ -1,12 +1,11 @@
 using System.Text;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Copies;
-using Keva.Node.Offline;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Remoting;
+using Keva.Node.Backups.Files;
+using Keva.Node.Contracts;
+using Keva.Node.Recovery.Offline;
 using Keva.Raft;
 using Keva.Tests.Journal.Support;
-using Keva.Tests.Node.Placement.Backups;
+using Keva.Tests.Node.Backups.Files;
 
 namespace Keva.Tests.Node.Recovery.Repairs;
 

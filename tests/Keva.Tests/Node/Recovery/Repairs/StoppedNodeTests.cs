@@ -2,12 +2,12 @@ using System.Text;
 using Keva.Journal;
 using Keva.Journal.Directories;
 using Keva.Journal.Events;
-using Keva.Node.Offline;
-using Keva.Node.Placement.Repairs;
-using Keva.Node.Recovery.Repairs.Offline;
+using Keva.Node.Contracts;
+using Keva.Node.Group.Checkpoints;
+using Keva.Node.Placement.Counters;
+using Keva.Node.Recovery.Offline;
+using Keva.Node.Recovery.Replicas;
 using Keva.Node.Recovery.Restores;
-using Keva.Node.Remoting;
-using Keva.Node.State;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Log;
@@ -15,7 +15,7 @@ using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Tests.Journal.Support;
-using Keva.Tests.Node.Placement.Backups;
+using Keva.Tests.Node.Backups.Files;
 
 namespace Keva.Tests.Node.Recovery.Repairs;
 

@@ -1,14 +1,13 @@
 using System.Text;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Copies;
+using Keva.Node.Backups.Files;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Checkpoints;
-using Keva.Node.Placement.Backups;
 using Keva.Node.Recovery.Restores;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
-using Keva.Tests.Node.Placement.Backups;
+using Keva.Tests.Node.Backups.Files;
 
 namespace Keva.Tests.Node.Recovery.Restores;
 

@@ -1,10 +1,9 @@
 using Akka.Actor;
 using Google.Protobuf;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Group.Requests;
 using Keva.Node.Health;
-using Keva.Node.Remoting;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Raft;

@@ -1,14 +1,15 @@
 using Akka.Actor;
 using Keva.Node.Configuration;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
-using Keva.Node.Gateway;
-using Keva.Node.Platform.Remoting;
-using Keva.Node.Remoting;
+using Keva.Node.Group.Requests;
+using Keva.Node.Hosting.Settings;
 using Keva.Node.Routing.Forwarding;
+using Keva.Node.Transport;
 using Keva.Raft;
 using Keva.Raft.Membership;
-using Keva.Store;
+using Keva.Store.Spaces;
 
 namespace Keva.Tests.Node.Routing.Forwarding;
 

@@ -1,10 +1,12 @@
 using System.Text;
 using System.Threading.Channels;
 using Akka.Actor;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
+using Keva.Node.Group.Watching;
 using Keva.Node.Routing.Forwarding;
-using Keva.Node.State;
 using Keva.Node.Watching;
 using Keva.Simulator.Actors;
 using Keva.Store;

@@ -1,6 +1,6 @@
 using System.Text;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Feeds;
 using Keva.Node.Group.State;

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Akka.Actor;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Routing;

@@ -1,3 +1,4 @@
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
@@ -6,6 +7,7 @@ using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Rounds;
+using Keva.Store.Spaces;
 using Keva.Tests.Node.Placement.Moves;
 
 namespace Keva.Tests.Node.Routing.Rounds;

@@ -2,7 +2,7 @@ using System.Text;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Moves;
 using Keva.Node.Routing.Rounds;
-using Keva.Node.Service.Sessions;
+using Keva.Node.Services.Sessions;
 using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Checkpoints;

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
-using Keva.Node.Platform.Admission;
+using Keva.Node.Security.Admission;
 using Keva.Raft.Membership;
 
-namespace Keva.Tests.Node.Platform.Admission;
+namespace Keva.Tests.Node.Security.Admission;
 
 public sealed class AddressAdmissionTests
 {

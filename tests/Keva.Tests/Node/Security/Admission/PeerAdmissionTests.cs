@@ -1,12 +1,12 @@
 using System.Net;
-using Keva.Node.Platform.Admission;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Security.Admission;
 using Keva.Node.Security.Tls;
 using Keva.Raft;
 using Keva.Serf;
-using static Keva.Tests.Node.Platform.Admission.TestAdmission;
+using static Keva.Tests.Node.Security.Admission.TestAdmission;
 
-namespace Keva.Tests.Node.Platform.Admission;
+namespace Keva.Tests.Node.Security.Admission;
 
 public sealed class PeerAdmissionTests
 {

@@ -1,13 +1,13 @@
 using System.Net;
 using System.Net.Sockets;
-using Keva.Node.Platform.Admission;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Security.Admission;
 using Keva.Node.Security.Tls;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Serf;
 
-namespace Keva.Tests.Node.Platform.Admission;
+namespace Keva.Tests.Node.Security.Admission;
 
 /// <summary>The admission of the node db1 at 10.0.0.1, with a name server and a clock that the test controls.</summary>
 internal sealed class TestAdmission : INameService

@@ -1,10 +1,10 @@
 using System.Net;
 using System.Text.Json;
-using Keva.Node.Platform.Security;
-using Keva.Node.Service.Access;
-using Keva.Tests.Node.Fronts.Http.OpenApi;
+using Keva.Node.Security;
+using Keva.Node.Services.Access;
+using Keva.Tests.Node.Http.OpenApi;
 
-namespace Keva.Tests.Node.Service.Access;
+namespace Keva.Tests.Node.Services.Access;
 
 /// <summary>The rights of requests without a token, from before the first token exists until the cluster refuses those requests.</summary>
 public sealed class AnonymousRightsTests : IAsyncLifetime

@@ -1,11 +1,11 @@
 using System.Collections.Frozen;
 using System.Net;
 using Keva.Node.Gateway;
-using Keva.Node.Platform.Security;
-using Keva.Node.Service.Access;
-using Keva.Tests.Node.Platform.Admission;
+using Keva.Node.Security;
+using Keva.Node.Services.Access;
+using Keva.Tests.Node.Security.Admission;
 
-namespace Keva.Tests.Node.Service.Access;
+namespace Keva.Tests.Node.Services.Access;
 
 public sealed class ClientAdmissionTests
 {

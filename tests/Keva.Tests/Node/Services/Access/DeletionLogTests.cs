@@ -2,13 +2,13 @@ using System.Text;
 using Keva.Node.Base.Text;
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
-using Keva.Node.Service.Access;
+using Keva.Node.Services.Access;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Ranges;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Tests.Node.Service.Access;
+namespace Keva.Tests.Node.Services.Access;
 
 public sealed class DeletionLogTests
 {

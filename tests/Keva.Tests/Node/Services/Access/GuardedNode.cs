@@ -2,10 +2,10 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
-using Keva.Node.Service.Access;
-using Keva.Tests.Node.Fronts.Http.OpenApi;
+using Keva.Node.Services.Access;
+using Keva.Tests.Node.Http.OpenApi;
 
-namespace Keva.Tests.Node.Service.Access;
+namespace Keva.Tests.Node.Services.Access;
 
 /// <summary>A real node that requires tokens, and a client for each kind of token.</summary>
 public sealed class GuardedNode : IAsyncLifetime

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Keva.Tests.Node.Service.Access;
+namespace Keva.Tests.Node.Services.Access;
 
 /// <summary>What tokens see of themselves, and of each other's use.</summary>
 public sealed class ObserverTests(GuardedNode node) : IClassFixture<GuardedNode>

@@ -1,17 +1,15 @@
 using System.Text;
-using Keva.Node.Access;
 using Keva.Node.Contracts;
-using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway;
-using Keva.Node.Gateway.Http;
-using Keva.Node.Platform.Security;
-using Keva.Node.Service.Access;
+using Keva.Node.Http.Server;
+using Keva.Node.Security;
+using Keva.Node.Services.Access;
 using Keva.Store;
 using Keva.Store.Commands;
-using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Keva.Tests.Node.Service.Access;
+namespace Keva.Tests.Node.Services.Access;
 
 /// <summary>How a restarted node checks tokens until it has received the current tokens from the cluster.</summary>
 public sealed class RestartedNodeTests : IAsyncLifetime

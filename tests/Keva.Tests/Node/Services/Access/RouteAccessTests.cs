@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace Keva.Tests.Node.Service.Access;
+namespace Keva.Tests.Node.Services.Access;
 
 /// <summary>Which tokens may use which routes. A route that is missing from the table fails the first test.</summary>
 public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNode>

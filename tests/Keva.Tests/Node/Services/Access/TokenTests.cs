@@ -2,10 +2,10 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
-using Keva.Node.Platform.Security;
-using Keva.Node.Service.Access;
+using Keva.Node.Security;
+using Keva.Node.Services.Access;
 
-namespace Keva.Tests.Node.Service.Access;
+namespace Keva.Tests.Node.Services.Access;
 
 public sealed class TokenTests(GuardedNode node) : IClassFixture<GuardedNode>
 {

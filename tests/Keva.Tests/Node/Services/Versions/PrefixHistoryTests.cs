@@ -1,15 +1,15 @@
 using System.Text;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Node.Group.State;
 using Keva.Node.Group.Watching;
-using Keva.Node.Service.Versions;
-using Keva.Node.State;
+using Keva.Node.Services.Versions;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Versions;
 using Keva.Tests.Store;
 
-namespace Keva.Tests.Node.Service.Versions;
+namespace Keva.Tests.Node.Services.Versions;
 
 /// <summary>The pages of a prefix's history, from a state without a node.</summary>
 public sealed class PrefixHistoryTests

@@ -1,6 +1,6 @@
-using Keva.Node.Platform.Remoting.Associations;
+using Keva.Node.Transport.Associations;
 
-namespace Keva.Tests.Node.Platform.Remoting.Links;
+namespace Keva.Tests.Node.Transport.Links;
 
 public sealed class LaneLedgerTests
 {

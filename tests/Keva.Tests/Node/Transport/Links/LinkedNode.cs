@@ -1,17 +1,17 @@
 using Keva.Node.Configuration;
-using Keva.Node.Consensus;
+using Keva.Node.Contracts;
 using Keva.Node.Hosting;
-using Keva.Node.Platform.Remoting;
-using Keva.Node.Platform.Remoting.Links;
-using Keva.Node.Platform.Remoting.Tcp;
-using Keva.Node.Platform.Security;
-using Keva.Node.Remoting;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Security;
+using Keva.Node.Transport;
+using Keva.Node.Transport.Links;
+using Keva.Node.Transport.Tcp;
 using Keva.Raft;
-using Keva.Tests.Node.Platform.Admission;
-using Keva.Tests.Node.Platform.Security;
+using Keva.Tests.Node.Security;
+using Keva.Tests.Node.Security.Admission;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Keva.Tests.Node.Platform.Remoting.Links;
+namespace Keva.Tests.Node.Transport.Links;
 
 /// <summary>The network of one node with TLS, on loopback, without the rest of the node.</summary>
 internal sealed class LinkedNode : IAsyncDisposable

@@ -1,12 +1,13 @@
 using Keva.Cluster.Tests.Harness.Network;
-using Keva.Node.Platform.Remoting.Links;
-using Keva.Node.Platform.Remoting.Tcp;
-using Keva.Node.Remoting;
+using Keva.Node.Contracts;
+using Keva.Node.Transport;
+using Keva.Node.Transport.Links;
+using Keva.Node.Transport.Tcp;
 using Keva.Raft;
 using Keva.Raft.Messages;
-using Keva.Tests.Node.Platform.Security;
+using Keva.Tests.Node.Security;
 
-namespace Keva.Tests.Node.Platform.Remoting.Links;
+namespace Keva.Tests.Node.Transport.Links;
 
 /// <summary>A caller, a relay and a target, with real sockets and TLS.</summary>
 public sealed class RelayTests : IAsyncLifetime

@@ -1,7 +1,7 @@
-using Keva.Node.Platform.Remoting.Links;
+using Keva.Node.Transport.Links;
 using Keva.Raft;
 
-namespace Keva.Tests.Node.Platform.Remoting.Links;
+namespace Keva.Tests.Node.Transport.Links;
 
 public sealed class RoutePolicyTests
 {

@@ -75,11 +75,6 @@ internal enum NodeAbilities : ulong
 {
     None = 0,
 
-    /// <summary>
-    /// The 22 flags of release 1.3.0. Every peer has them, but a node of 1.3.0 turns a feature off unless its peers announce the flag.
-    /// </summary>
-    Baseline = 0xfe7fff,
-
     /// <summary>The node keeps the moment of a list for its later pages.</summary>
     KeptMoments = 67108864,
 

@@ -17,6 +17,7 @@ internal sealed record ChildProgram(bool Succeeded, string Output, string Compla
         using var noInput = File.OpenNullHandle();
         var start = new ProcessStartInfo(program, arguments)
         {
+            UseShellExecute = false,
             StandardInputHandle = noInput,
             RedirectStandardOutput = true,
             RedirectStandardError = true,

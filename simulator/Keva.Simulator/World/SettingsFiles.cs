@@ -5,7 +5,6 @@ using Keva.Node.Hosting.Settings;
 using Keva.Node.Membership;
 using Keva.Raft.Membership;
 using Keva.Simulator.Plans;
-using Keva.Store.Commands;
 
 namespace Keva.Simulator.World;
 
@@ -48,14 +47,14 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
     }
 
     /// <summary>The machines that would form the cluster with these settings, and the configuration that they would agree on.</summary>
-    public (SimulatedMachine[] Machines, ClusterConfiguration Members) FirstMembers()
+    public (SimulatedMachine[] Machines, ClusterConfiguration Members) FirstMembers(int commandVersion)
     {
         var membership = MembershipOf(cluster.Machines[0]);
         var count = Founders > 0 ? Founders : Math.Max(membership.Founders.Length, membership.BootstrapExpect);
         SimulatedMachine[] machines = [.. cluster.Machines.Take(count)];
         var members = machines.Select(machine =>
             new RaftMember(machine.Node, machine.Name, machine.PeerAddress.ToString(), new HostAndPort(machine.Name, HttpPort).ToString()));
-        return (machines, ClusterConfiguration.OfVoters(members, CommandVersions.Latest));
+        return (machines, ClusterConfiguration.OfVoters(members, commandVersion));
     }
 
     private MembershipSettings MembershipOf(SimulatedMachine machine)

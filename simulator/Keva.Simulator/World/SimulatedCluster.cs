@@ -18,6 +18,7 @@ using Keva.Simulator.Situations;
 using Keva.Simulator.Transactions;
 using Keva.Simulator.Workload;
 using Keva.Store;
+using Keva.Store.Commands;
 using Microsoft.Extensions.Logging;
 using static Keva.Simulator.Rules.Rule;
 
@@ -117,7 +118,9 @@ internal sealed class SimulatedCluster
             Age = new OldAge(this, age);
             World.BootTime = age.WallClock - age.Uptime;
             World.Uptime = age.Uptime;
-            var (founders, members) = Files.FirstMembers();
+
+            // Half of the old clusters come from an older release, so they must raise their command version under the seed's faults.
+            var (founders, members) = Files.FirstMembers(seed % 2 == 0 ? CommandVersions.Floor - 1 : CommandVersions.Latest);
             OldDisks.Write(age, Plan.Settings.ClusterName, members, founders);
         }
     }

@@ -35,6 +35,14 @@ internal sealed class ScriptedCluster
 
     public static ScriptedCluster Found(SimulatedCluster simulated)
     {
+        var cluster = StartFounders(simulated);
+        cluster.WaitUntilReady();
+        return cluster;
+    }
+
+    /// <summary>Returns before the founders have formed their cluster.</summary>
+    public static ScriptedCluster StartFounders(SimulatedCluster simulated)
+    {
         var cluster = new ScriptedCluster(simulated);
         foreach (var machine in simulated.Machines)
         {
@@ -42,7 +50,6 @@ internal sealed class ScriptedCluster
         }
 
         cluster.Start(cluster.Nodes);
-        cluster.WaitUntilReady();
         return cluster;
     }
 

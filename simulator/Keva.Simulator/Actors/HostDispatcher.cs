@@ -27,9 +27,6 @@ internal sealed class HostDispatcher : MessageDispatcher
         Host = host;
         Id = "deterministic";
         Throughput = 1;
-
-        // This deadline has always passed, so a turn ends after one message. With a throughput of 1 alone, Akka would handle two.
-        ThroughputDeadlineTime = -1;
         ShutdownTimeout = TimeSpan.FromSeconds(1);
     }
 
@@ -87,11 +84,17 @@ internal sealed class HostQueue : IMessageQueue, IUnboundedMessageQueueSemantics
 
     public void Enqueue(IActorRef receiver, Envelope envelope) => messages.Enqueue(envelope);
 
+    /// <summary>Gives out one message in each turn. With a throughput of 1 alone, Akka would handle two.</summary>
     public bool TryDequeue(out Envelope envelope)
     {
-        var isThere = messages.TryDequeue(out envelope);
-        Taken = isThere ? envelope.Message : Taken;
-        return isThere;
+        envelope = default;
+        if (Taken is not null || !messages.TryDequeue(out envelope))
+        {
+            return false;
+        }
+
+        Taken = envelope.Message;
+        return true;
     }
 
     public void CleanUp(IActorRef owner, IMessageQueue deadletters)

@@ -23,17 +23,16 @@ public sealed class ClusterFormationTests
     }
 
     [Theory]
-    [InlineData(12, 12, 12)]
-    [InlineData(12, 9, 9)]
-    [InlineData(99, 99, 12)]
-    [InlineData(12, null, 6)]
-    [InlineData(5, null, 5)]
-    public void All_founders_form_the_cluster_at_the_lowest_wanted_command_version(int thirdReads, int? thirdWants, int expected)
+    [InlineData(17, 17, 17)]
+    [InlineData(17, 16, 16)]
+    [InlineData(16, 15, 15)]
+    [InlineData(99, 99, 17)]
+    public void All_founders_form_the_cluster_at_the_lowest_wanted_command_version(int thirdReads, int thirdWants, int expected)
     {
         PeerHello[] founders =
         [
-            New("host1", 1) with { CommandVersion = 12, WantedCommandVersion = 12 },
-            New("host2", 2) with { CommandVersion = 12, WantedCommandVersion = 12 },
+            New("host1", 1) with { CommandVersion = 17, WantedCommandVersion = 17 },
+            New("host2", 2) with { CommandVersion = 17, WantedCommandVersion = 17 },
             New("host3", 3) with { CommandVersion = thirdReads, WantedCommandVersion = thirdWants },
         ];
 

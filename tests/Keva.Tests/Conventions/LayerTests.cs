@@ -36,8 +36,11 @@ public sealed partial class LayerTests
     public void Each_actor_is_started_in_its_own_layer_or_by_Hosting()
     {
         var files = Sources().ToArray();
+
+        // A private actor can only be started by its own file.
         var layers = files
-            .SelectMany(file => ActorDeclaration().Matches(file.Text), (file, match) => (Actor: match.Groups["name"].Value, file.Path))
+            .SelectMany(file => ActorDeclaration().Matches(file.Text), (file, match) => (Actor: match.Groups[1].Value, file.Path, file.Text))
+            .Where(one => !one.Text.Contains($"private sealed class {one.Actor}", StringComparison.Ordinal))
             .ToDictionary(one => one.Actor, one => FolderOf(one.Path), StringComparer.Ordinal);
 
         Assert.Equal("Routing", layers["RoundsActor"]);

@@ -5,6 +5,7 @@ using Keva.Node.Transport.Associations;
 using Keva.Node.Transport.Codec;
 using Keva.Node.Transport.Framing;
 using Keva.Raft.Messages;
+using Keva.Store.Commands;
 
 namespace Keva.Tests.Node.Transport;
 
@@ -49,8 +50,8 @@ public sealed class GoldenFramesTests
         return Samples.Messages
             .Select(sample => (sample.Name, Serialize(sample.Message)))
             .Prepend(("refusal with preface", Samples.HandshakeOf(FrameType.Refusal, refusal)))
-            .Prepend(("greeting of a formed node with preface", Samples.GreetingOf(Samples.Formed, PeerLane.Bulk)))
-            .Prepend(("greeting with preface", Samples.GreetingOf(Samples.Unformed, PeerLane.Control)));
+            .Prepend(("greeting of a formed node with preface", GreetingOf(Samples.Formed, PeerLane.Bulk)))
+            .Prepend(("greeting with preface", GreetingOf(Samples.Unformed, PeerLane.Control)));
     }
 
     private static byte[] Serialize(RaftMessage message) => new PeerMessageSerializer(system: null!).ToBinary(
@@ -87,4 +88,8 @@ public sealed class GoldenFramesTests
     }
 
     private static string Hex(byte[] bytes) => Convert.ToHexString(bytes).ToLower(CultureInfo.InvariantCulture);
+
+    // The recorded greetings have only the fields that every release sends.
+    private static byte[] GreetingOf(PeerHello hello, PeerLane lane) =>
+        Samples.GreetingOf(hello with { CommandVersion = CommandVersions.First }, lane);
 }

@@ -24,7 +24,8 @@ internal readonly record struct NodeAnswer(int Status, long Revision, ReadOnlyMe
     /// <exception cref="KevaException"><c>upgrade_needed</c>.</exception>
     public void RequireCommandVersion()
     {
-        if (CommandVersion < MinCommandVersion)
+        // A proxy may drop the header.
+        if (CommandVersion is > 0 and < MinCommandVersion)
         {
             const string Problem = "The cluster's command version is too low for this client; nothing was done. Run: keva cluster upgrade";
             throw new KevaException("upgrade_needed", Problem) { Status = 501 };

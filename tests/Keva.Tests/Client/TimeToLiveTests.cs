@@ -51,12 +51,24 @@ public sealed class TimeToLiveTests(TimeToLiveTests.Server server) : IClassFixtu
         Assert.NotNull((await keva.GetAsync(key))!.TimeToLive);
     }
 
-    [Theory]
-    [InlineData("15")]
-    [InlineData(null)]
-    public async Task Below_command_version_16_an_update_is_refused_and_reads_still_tell_the_time_to_live(string? version)
+    [Fact]
+    public async Task Behind_a_proxy_that_drops_the_command_version_an_update_works_and_keeps_the_time_to_live()
     {
-        using var handler = new OtherVersion(version);
+        using var handler = new OtherVersion(null);
+        using var keva = new KevaClient(new KevaClientOptions { Addresses = server.Address, Handler = handler });
+        await keva.SetJsonAsync(key, 1, Hour);
+
+        await keva.UpdateJsonAsync<int>(key, count => count + 1);
+
+        var entry = await keva.GetJsonAsync<int>(key);
+        Assert.Equal(2, entry!.Value);
+        Assert.NotNull(entry.TimeToLive);
+    }
+
+    [Fact]
+    public async Task Below_command_version_16_an_update_is_refused_and_reads_still_tell_the_time_to_live()
+    {
+        using var handler = new OtherVersion("15");
         using var keva = new KevaClient(new KevaClientOptions { Addresses = server.Address, Handler = handler });
         var revision = await keva.SetJsonAsync(key, 1, Hour);
 

@@ -22,7 +22,7 @@ internal static class RestartRules
     /// <summary>Returns null if a node of this release would serve beside the running nodes.</summary>
     public static string? FindReasonToRaiseVersion(ClusterStatusReport report) => report.Seen.CommandVersion < CommandVersions.Floor
         ? FormattableString.Invariant($"the cluster's command version is {report.Seen.CommandVersion}, which is too low for this release. ")
-            + "First run 'keva cluster upgrade', while all nodes run release 1.3.0"
+            + "First run 'keva cluster upgrade', while all nodes run release 1.3.0. For older releases, see 'Upgrades' in the manual"
         : null;
 
     /// <summary>

@@ -75,7 +75,7 @@ internal static class SpaceCommand
     {
         var force = new Option<bool>("--force")
         {
-            Description = "create the space even if that ends watches of a shorter prefix, or takes keys from etcd's clients",
+            Description = "create the space even if that takes keys from etcd's clients",
         };
         var moveKeys = new Option<bool>("--move-keys") { Description = "move the existing keys with this prefix into the space" };
         var replicas = SpreadCommand.ReplicasOption("how many nodes hold the space; 5 replicas survive two failures (default: 3)");

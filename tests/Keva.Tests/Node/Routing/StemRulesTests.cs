@@ -55,6 +55,8 @@ public sealed class StemRulesTests
         refusal =>
         {
             Assert.Equal("not_together", refusal.Reason);
+
+            // The packages of 1.1.0 recognise the refusal by these words.
             Assert.Contains("are not together", refusal.Message, StringComparison.Ordinal);
         });
 

@@ -67,6 +67,8 @@ public sealed class LockDirectoryTests(GuardedNode node) : IClassFixture<Guarded
             using var answer = await node.SendAsync(
                 "admin", path == acquisition ? "POST" : "PUT", path, path == renewal ? null : body);
             var error = KevaJson.Read(await answer.Content.ReadAsByteArrayAsync(), ApiJson.Default.ErrorModel);
+
+            // The packages of 1.1.0 recognise the refusal by this word.
             return (error.Reason, error.Error.Contains("revoked", StringComparison.Ordinal));
         }
     }

@@ -39,7 +39,8 @@ public sealed partial class LayerTests
 
         // A private actor can only be started by its own file.
         var layers = files
-            .SelectMany(file => ActorDeclaration().Matches(file.Text), (file, match) => (Actor: match.Groups[1].Value, file.Path, file.Text))
+            .SelectMany(
+                file => ActorDeclaration().Matches(file.Text), (file, match) => (Actor: match.Groups["name"].Value, file.Path, file.Text))
             .Where(one => !one.Text.Contains($"private sealed class {one.Actor}", StringComparison.Ordinal))
             .ToDictionary(one => one.Actor, one => FolderOf(one.Path), StringComparer.Ordinal);
 

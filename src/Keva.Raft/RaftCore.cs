@@ -267,9 +267,6 @@ internal sealed class RaftCore : IRoleTransitions
     /// <inheritdoc cref="RaftState.HoldsReads"/>
     internal Func<bool> HoldsReads { get => state.HoldsReads; init => state.HoldsReads = value; }
 
-    /// <inheritdoc cref="RaftState.MustNotLead"/>
-    internal Func<bool> MustNotLead { get => state.MustNotLead; init => state.MustNotLead = value; }
-
     /// <inheritdoc cref="RaftState.DemotesVoters"/>
     internal bool DemotesVoters { get => state.DemotesVoters; init => state.DemotesVoters = value; }
 

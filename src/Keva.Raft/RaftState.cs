@@ -106,9 +106,6 @@ internal sealed class RaftState
     /// <summary>Whether this server leaves elections to the others, because it would not serve as a leader. It still votes.</summary>
     public bool Abstains { get; set; }
 
-    /// <summary>Says whether this server must not lead at present, even if the group then has no leader. It still votes.</summary>
-    public Func<bool> MustNotLead { get; set; } = static () => false;
-
     /// <summary>Whether this server is about to shut down. If so, it does not campaign.</summary>
     public bool IsStopping { get; set; }
 
@@ -223,7 +220,6 @@ internal sealed class RaftState
         (CanPersist || (UsesReserve && DurableHardState == HardState))
         && !IsStopping
         && !Abstains
-        && !MustNotLead()
         && Quarantine is null
         && (Configuration.IsVoter(Self) || (!IsConfigurationCommitted && Configurations.BeforeLatest.IsVoter(Self)));
 

@@ -78,7 +78,6 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
         {
             IsLastResort = IsLastResort,
             HoldsReads = HoldsReads,
-            MustNotLead = MustNotLead,
             DemotesVoters = setup.Group == GroupId.Zero,
             CommittedBeforeStart = setup.Quarantine.Commits.Find(setup.Group),
         };
@@ -203,8 +202,6 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
     private bool IsNeededBySpace(NodeId member) => setup.Guard?.IsNeeded(driver, member) == true;
 
     private bool HoldsReads() => admission.IsExpiring;
-
-    private bool MustNotLead() => floor.IsHeldBack;
 
     private ChangeVeto? CheckChange(ConfigurationChange change) => setup.Guard?.CheckChange(driver, change);
 

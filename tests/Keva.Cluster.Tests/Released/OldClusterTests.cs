@@ -26,7 +26,7 @@ public sealed class OldClusterTests(ITestOutputHelper output)
         await RestartAsync(second, program: null);
         await second.WaitForLogAsync("keva cluster upgrade");
         await older.WriteToAllAsync([""]);
-        Assert.Equal((older, OldVersion), (await cluster.LeaderAsync(), await CommandVersionAsync(older)));
+        Assert.Equal(OldVersion, await CommandVersionAsync(older));
         foreach (var node in new[] { first, second })
         {
             Assert.Contains("keva cluster upgrade", await node.NotReadyReasonAsync(), StringComparison.Ordinal);
@@ -39,6 +39,23 @@ public sealed class OldClusterTests(ITestOutputHelper output)
         await cluster.WaitUntilReadyAsync();
         await first.WriteToAllAsync(["", "space/"]);
         await AssertHasKeysAsync(first, CommandVersions.Floor);
+    }
+
+    [FactIfCommit(Releases.Neighbour)]
+    public async Task A_waiting_node_with_the_longest_log_lets_a_node_of_the_older_release_serve()
+    {
+        await using var cluster = await StartOldClusterAsync();
+        var (lost, lagging, waiting) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
+        await RestartAsync(waiting, program: null);
+        await waiting.WaitForLogAsync("keva cluster upgrade");
+        await lagging.KillAsync();
+        await Eventually.BecomesTrueAsync(async () => (await lost.Client.SetAsync("later", "value")).IsSuccess, "two nodes commit");
+
+        await lost.KillAsync();
+        lagging.Start();
+
+        await Eventually.BecomesTrueAsync(async () => (await lagging.Client.GetAsync("later")).Text == "value", "the older node serves");
+        Assert.Equal(OldVersion, await CommandVersionAsync(lagging));
     }
 
     [FactIfCommit(Releases.Neighbour)]

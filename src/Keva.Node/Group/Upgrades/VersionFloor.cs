@@ -15,7 +15,8 @@ namespace Keva.Node.Group.Upgrades;
 /// <remarks>
 /// A majority is enough for the raise, so that a dead member does not block it. A member that returns with too old a program is refused.
 /// But members of 1.3.0 can serve at a lower version, and their operator may still want to go back. So while such a member is connected,
-/// this node only follows, and leaves the raise to <c>keva cluster upgrade</c>.
+/// this node leaves the raise to <c>keva cluster upgrade</c>. It may have to win an election, because it has the longest log. It then hands
+/// its leadership to such a member.
 /// </remarks>
 internal sealed class VersionFloor(
     GroupId group, RaftCore core, IReadOnlyDictionary<NodeId, PeerConnected> connected, TimeSpan started, ILogger logger)
@@ -27,9 +28,6 @@ internal sealed class VersionFloor(
 
     /// <summary>Whether the log lacks the entry that raises the version.</summary>
     public bool NeedsRaise => IsBelow(core.Configuration);
-
-    /// <summary>Whether this node must not lead, because a member of 1.3.0 is connected.</summary>
-    public bool IsHeldBack => NeedsRaise && OlderMembers.Any();
 
     /// <summary>Why this node does not serve yet; null once the raise is committed, or if the cluster needs none.</summary>
     public string? WhyWaiting
@@ -49,8 +47,20 @@ internal sealed class VersionFloor(
         }
     }
 
+    private bool IsHeldBack => NeedsRaise && OlderMembers.Any();
+
     private IEnumerable<RaftMember> OlderMembers => core.Configuration.Members
         .Where(member => connected.TryGetValue(member.Id, out var peer) && !peer.Abilities.HasFlag(NodeAbilities.VersionFloor));
+
+    /// <summary>The voter of 1.3.0 that should lead instead of this node; null if there is none.</summary>
+    public NodeId? FindOlderSuccessor() => !IsHeldBack
+        ? null
+        : core.Followers
+            .Where(follower => follower is { IsActive: true, CanPersist: true } && core.Configuration.IsVoter(follower.Id))
+            .Where(follower => OlderMembers.Any(member => member.Id == follower.Id))
+            .OrderByDescending(follower => follower.MatchIndex)
+            .Select(follower => (NodeId?)follower.Id)
+            .FirstOrDefault();
 
     /// <summary>The change that a leader must make now, while <see cref="NeedsRaise"/> holds; null if the leader must wait.</summary>
     public ConfigurationChange? Raise(NodeId self, TimeSpan now)
@@ -85,6 +95,6 @@ internal sealed class VersionFloor(
         var older = OlderMembers.OrderBy(member => member.Name, StringComparer.Ordinal).ToArray();
         var names = string.Join(", ", older.Select(member => member.Name));
         return $"the cluster has command version {core.Configuration.CommandVersion}, and this release needs {CommandVersions.Floor}. "
-            + $"Run 'keva cluster upgrade --address {older[0].HttpAddress}', or stop the members that run an older release: {names}";
+            + $"Run 'keva cluster upgrade --address {older[0].HttpAddress}', or restart these members with this release: {names}";
     }
 }

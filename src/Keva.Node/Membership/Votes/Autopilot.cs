@@ -37,15 +37,16 @@ internal sealed class Autopilot(
     {
         var core = driver.Core;
         RememberZones(candidates);
-        if (driver.IsLeader && floor.IsHeldBack)
-        {
-            core.Resign();
-        }
-
         if (!driver.IsLeader)
         {
             members.Reset();
             actorSystems.Reset();
+            return null;
+        }
+
+        if (floor.FindOlderSuccessor() is { } older)
+        {
+            core.TransferLeadership(older);
             return null;
         }
 

@@ -51,8 +51,8 @@ internal static partial class NodeLog
     public static partial void DoubtfulSetting(ILogger logger, string problem);
 
     [LoggerMessage(141, LogLevel.Warning,
-        "The cluster will rise to command version {Version}. To go back, use the copy of this node's old files in {Path}. "
-        + "Delete that folder when you no longer need it")]
+        "The cluster will rise to command version {Version}. A copy of this node's old files is in {Path}. "
+        + "It is the way back to a release before 1.3.0. Delete that folder when you no longer need it")]
     public static partial void UpgradeCopyKept(ILogger logger, int version, string path);
 
     [LoggerMessage(142, LogLevel.Warning,

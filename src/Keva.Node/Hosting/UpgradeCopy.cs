@@ -30,9 +30,12 @@ internal sealed class UpgradeCopy(WorkingDirectory directory, ILogger logger, Ti
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
-    // These files hold no data. Opening lock.pid would even release this process's lock on it.
-    private static readonly string[] SkippedNames = ["lock", "lock.pid"];
-    private static readonly string[] SkippedSuffixes = ["-shm", "-reserve"];
+    /// <summary>The files in which releases up to 1.3.0 keep a node's data. The directory may contain other people's files, too.</summary>
+    private static readonly string[] DataFiles =
+    [
+        "journal.db*", "journal-sql.db*", "checkpoint*.db*", WorkingDirectory.SpaceCheckpoints + "*",
+        "node.json", "committed", "quarantine", "keyring.json", "tokens-asked", "bootstrap-secret", "bootstrap-again", "recovery-step",
+    ];
 
     private readonly string target = Path.Combine(directory.DirectoryPath, FolderName);
 
@@ -47,7 +50,7 @@ internal sealed class UpgradeCopy(WorkingDirectory directory, ILogger logger, Ti
             return;
         }
 
-        // The old release may have run again since an earlier copy. Its log has grown then.
+        // An earlier copy is outdated if the old release has written to the log since.
         var position = end.Value.ToString(CultureInfo.InvariantCulture);
         try
         {
@@ -90,23 +93,19 @@ internal sealed class UpgradeCopy(WorkingDirectory directory, ILogger logger, Ti
             return null;
         }
 
-        var applied = LogIndex.Zero;
-        if (File.Exists(directory.CheckpointPath))
+        if (new FileInfo(directory.CheckpointPath) is { Exists: true, Length: > 0 })
         {
             using var checkpoint = CheckpointFile.OpenSnapshot(directory.CheckpointPath);
-            var metadata = checkpoint.ReadMetadata()?.Metadata;
-            if (HasFloor(metadata?.Configuration))
+            if (HasFloor(checkpoint.ReadMetadata()?.Metadata.Configuration))
             {
                 return null;
             }
-
-            applied = metadata?.Applied.Index ?? applied;
         }
 
-        // Only an actor system can read the SQL journal.
+        // Only an actor system can read the SQL journal. It may contain the raise already, so such a node keeps its first copy for good.
         if (identity.Journal == JournalKind.Sql)
         {
-            return applied;
+            return LogIndex.Zero;
         }
 
         using var journal = new StoppedJournal(directory.JournalPath, StoppedJournal.Open);
@@ -116,12 +115,14 @@ internal sealed class UpgradeCopy(WorkingDirectory directory, ILogger logger, Ti
             return null;
         }
 
-        return LogIndex.Max(applied, new LogIndex(log.Start.Index.Value + log.Entries.Count));
+        // Before the raise, a leader of this release appends only the empty entry of its term.
+        var emptyAtEnd = log.Entries.Reverse().TakeWhile(entry => entry.Kind == EntryKind.NoOperation).Count();
+        return new LogIndex(log.Start.Index.Value + log.Entries.Count - emptyAtEnd);
     }
 
-    private IEnumerable<FileInfo> FindFiles() => new DirectoryInfo(directory.DirectoryPath).EnumerateFiles()
-        .Where(file => !SkippedNames.Contains(file.Name, StringComparer.Ordinal))
-        .Where(file => !SkippedSuffixes.Any(suffix => file.Name.EndsWith(suffix, StringComparison.Ordinal)));
+    private IEnumerable<FileInfo> FindFiles() => DataFiles
+        .SelectMany(new DirectoryInfo(directory.DirectoryPath).EnumerateFiles)
+        .Where(file => !file.Name.EndsWith("-shm", StringComparison.Ordinal) && !file.Name.EndsWith("-reserve", StringComparison.Ordinal));
 
     private async Task WaitForRoomAsync(CancellationToken cancellation)
     {
@@ -146,10 +147,7 @@ internal sealed class UpgradeCopy(WorkingDirectory directory, ILogger logger, Ti
         {
             cancellation.ThrowIfCancellationRequested();
             var copy = file.CopyTo(Path.Combine(Unfinished, file.Name));
-
-            // Only Windows needs the right to write for a sync, and an operator may have put a read-only file into the directory.
-            var access = OperatingSystem.IsWindows() ? FileAccess.Write : FileAccess.Read;
-            using var handle = File.OpenHandle(copy.FullName, FileMode.Open, access);
+            using var handle = File.OpenHandle(copy.FullName, FileMode.Open, FileAccess.Write);
             FileSync.Flush(handle, copy.FullName);
         }
 

@@ -66,6 +66,9 @@ public sealed class OldClusterTests(ITestOutputHelper output)
         var before = late.Program;
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
 
+        // The copy must neither take other people's files, nor fail on them.
+        File.CreateSymbolicLink(Path.Combine(upgraded[0].DataDirectory, "dangling"), "missing");
+
         // A start that reaches no majority makes a copy, too. The older release then writes more, so that copy is outdated.
         Start(upgraded[0], program: null);
         await upgraded[0].WaitForLogAsync(CopyOf(upgraded[0]));
@@ -75,10 +78,19 @@ public sealed class OldClusterTests(ITestOutputHelper output)
         Assert.True((await upgraded[0].Client.SetAsync("later", "value")).IsSuccess);
         await Task.WhenAll(upgraded.Select(node => node.KillAsync()));
 
+        string[] filesBefore = [.. new DirectoryInfo(upgraded[0].DataDirectory).GetFiles().Select(file => file.Name)];
         Array.ForEach(upgraded, node => Start(node, program: null));
         await cluster.WaitUntilReadyAsync();
         await AssertHasKeysAsync(upgraded[0], CommandVersions.Floor);
         Assert.True((await upgraded[0].Client.SetAsync("key", "new")).IsSuccess);
+
+        string[] withoutData = ["lock", "lock.pid", "journal.db-reserve", "dangling"];
+        Assert.DoesNotContain(
+            filesBefore,
+            name => !withoutData.Contains(name)
+                && !name.EndsWith("-shm", StringComparison.Ordinal)
+                && !name.EndsWith("-wal", StringComparison.Ordinal)
+                && !File.Exists(Path.Combine(CopyOf(upgraded[0]), name)));
 
         // A further start must not touch the copy.
         await RestartAsync(upgraded[0], program: null);
@@ -92,6 +104,34 @@ public sealed class OldClusterTests(ITestOutputHelper output)
         await cluster.WaitUntilReadyAsync();
         await AssertHasKeysAsync(late, OldVersion);
         Assert.Equal("value", (await late.Client.GetAsync("later")).Text);
+    }
+
+    [FactIfCommit(Releases.Neighbour)]
+    public async Task A_node_with_the_SQL_journal_keeps_its_first_copy_and_the_older_release_opens_it()
+    {
+        var before = await Releases.ProgramOfAsync(Releases.Neighbour);
+        string[] settings = ["journal.plugin=sql", "journal.checkpoint-interval=1h"];
+        await using var cluster = new ClusterUnderTest(output, size: 1, settings, program: before);
+        var node = cluster.Nodes[0];
+        node.Start(FormattableString.Invariant($"cluster.command-version={OldVersion}"));
+        await node.WaitUntilReadyAsync();
+        Assert.True((await node.Client.SetAsync("key", "old")).IsSuccess);
+
+        // The native program has no SQL journal.
+        foreach (var expected in new[] { "old", "new" })
+        {
+            await node.KillAsync();
+            Start(node, KevaProcess.OrdinaryPath);
+            await node.WaitUntilReadyAsync();
+            Assert.Equal((CommandVersions.Floor, expected), (await CommandVersionAsync(node), (await node.Client.GetAsync("key")).Text));
+            Assert.True((await node.Client.SetAsync("key", "new")).IsSuccess);
+        }
+
+        await node.KillAsync();
+        GoBack(node);
+        Start(node, before);
+        await node.WaitUntilReadyAsync();
+        Assert.Equal((OldVersion, "old"), (await CommandVersionAsync(node), (await node.Client.GetAsync("key")).Text));
     }
 
     [FactIfMayMount]

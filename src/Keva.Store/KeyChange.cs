@@ -32,11 +32,8 @@ public readonly record struct KeyChange(KeyChangeKind Kind, long Revision, KeyVa
         init => previous = value.Detach();
     }
 
-    /// <summary>Whether the change came from a node of a release that sends 1 as the version of every record.</summary>
-    internal bool LacksVersion { get; init; }
-
     /// <summary>Whether <see cref="Previous"/> is reliable: either the record was kept, or the key was new.</summary>
-    internal bool KnowsPrevious => previous is not null || (Kind == KeyChangeKind.Set && Record.Version == 1 && !LacksVersion);
+    internal bool KnowsPrevious => previous is not null || (Kind == KeyChangeKind.Set && Record.Version == 1);
 
     /// <summary>
     /// Whether this change stands for the removal of too many keys to list. The record's key is then a prefix of all these keys. Only a

@@ -103,7 +103,7 @@ internal sealed class StateMachine
     internal IReadOnlyCollection<UInt128> SessionsWithKeys => table.Derived.Lifetimes.Sessions;
 
     /// <summary>
-    /// The command version to which the cluster should move. It is higher once a user has asked for an opt-in feature. That request is
+    /// The command version to which the cluster should move. It is higher once an operator has asked for an upgrade. That request is
     /// stored in the replicated state, so that it survives a change of leader.
     /// </summary>
     public int WantedCommands => Math.Max(

@@ -8,8 +8,7 @@ internal static class PageMerge
 {
     public static readonly KevaFailure NoCommonRevision = new(
         KevaError.BadRequest,
-        "These keys are in several Raft groups, which have no common revision until you run keva cluster upgrade. "
-        + "Or list the spaces one by one.");
+        "These keys are in several Raft groups, and none of them could be read at that revision. List the spaces one by one.");
 
     public static KevaFailure GroupFailure(string space, KevaFailure failure) => failure with
     {

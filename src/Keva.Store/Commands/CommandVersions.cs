@@ -16,20 +16,8 @@ internal static class CommandVersions
     /// <summary>The opt-in version that has <see cref="ConditionKind.Compare"/>.</summary>
     internal const int Comparisons = 8;
 
-    /// <summary>The opt-in version that has <see cref="CommandKinds.RangeTransaction"/>.</summary>
-    internal const int Ranges = 9;
-
     /// <summary>The opt-in version that moves live keys between Raft groups.</summary>
     internal const int Layouts = 10;
-
-    /// <summary>The opt-in version in which group 0 records the possible voters of each space.</summary>
-    internal const int PossibleVoters = 11;
-
-    /// <summary>The opt-in version in which every member obeys <see cref="SystemKeys.UnlimitedSessions"/>.</summary>
-    internal const int UnlimitedSessions = 11;
-
-    /// <summary>The opt-in version that has <see cref="AdvanceCommand"/>, so that all Raft groups share one order of revisions.</summary>
-    internal const int OneOrder = 12;
 
     /// <summary>The opt-in version that has <see cref="StepKind.Compact"/>, so that etcd's compaction takes no revision.</summary>
     internal const int Compaction = 13;
@@ -62,8 +50,8 @@ internal static class CommandVersions
     public static int Latest { get; } = StepForm.All.Max(step => step.Version);
 
     /// <summary>
-    /// The version to which a cluster moves automatically once all its members can read it. A cluster moves to a later version only when
-    /// somebody uses a feature that needs the later version. Until then, the cluster's nodes can be downgraded to an older release.
+    /// The version to which the configuration of every Raft group rises by itself. Only group 0's version says what the cluster may log,
+    /// but a replica of 1.3.0 also looks at the version of its own group.
     /// </summary>
     public static int Automatic { get; } =
         Math.Max(Of(CommandKind.RepeatableTransaction), StepForm.All.Where(step => !step.IsOptIn).Max(step => step.Version));

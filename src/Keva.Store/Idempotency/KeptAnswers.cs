@@ -92,7 +92,7 @@ internal static class KeptAnswers
     internal static bool HasCapacity(RecordTable table) =>
         table.Derived.IdempotencyCount < Most && table.Derived.IdempotencyBytes < MostBytes;
 
-    /// <summary>Only a transaction with an author may use the reserve, because older releases would refuse it.</summary>
+    /// <summary>Only a transaction with an author may use the reserve, because the reserve is counted for each author.</summary>
     internal static bool HasCapacityFor(RecordTable table, Transaction transaction) => HasCapacity(table)
         || (transaction.Author is { } author
             && new AnswerTotal(table.Derived.IdempotencyCount, table.Derived.IdempotencyBytes).Share < ShareWithReserve

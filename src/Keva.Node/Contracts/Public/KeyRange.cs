@@ -55,10 +55,7 @@ public sealed record KeyRange
     /// <summary>If set, only these keys are listed, and the group refuses unless its own layout gives them this home.</summary>
     internal HomeRange? Within { get; init; }
 
-    /// <summary>
-    /// Whether the group answers with a sample of the keys that it has <see cref="Within"/>, even if they are moving. Release 3c5bb33 takes
-    /// the first page as its sample.
-    /// </summary>
+    /// <summary>Whether the group answers with a sample of the keys that it has <see cref="Within"/>, even if they are moving.</summary>
     internal bool IsEstimate { get; init; }
 
     /// <summary>

@@ -35,11 +35,11 @@ internal sealed class CheckpointCuts(ICheckpointStore checkpoints, KeyHistory hi
     public void Add(CheckpointCut cut) => waiting.Add(cut);
 
     /// <summary>Call this after each entry that changes keys.</summary>
-    /// <param name="isOrdered">Whether the groups share one order of revisions. Otherwise no backup asks for a revision.</param>
-    public void OnChanged(EntryId before, long revision, bool isOrdered)
+    /// <param name="hasGroups">Whether the cluster has spaces or parts. Otherwise no backup asks for a revision.</param>
+    public void OnChanged(EntryId before, long revision, bool hasGroups)
     {
         positions.Enqueue((revision, before));
-        while (positions.TryPeek(out var oldest) && (!isOrdered || oldest.Revision <= history.From))
+        while (positions.TryPeek(out var oldest) && (!hasGroups || oldest.Revision <= history.From))
         {
             positionsFrom = positions.Dequeue().Revision;
         }

@@ -53,7 +53,7 @@ internal static class WatchCodec
                 Value = Bytes(change.Record.Value),
                 Changed = change.Revision,
                 Change = (uint)change.Kind + 1,
-                Version = change.LacksVersion ? 0 : change.Record.Version,
+                Version = change.Record.Version,
                 Previous = change.Previous is { IsNone: false } old
                     ? new() { Value = Bytes(old.Value), Created = old.CreateRevision, Changed = old.ModRevision, Version = old.Version }
                     : null,
@@ -85,7 +85,6 @@ internal static class WatchCodec
             before = record.Changed;
             changes[i] = new KeyChange(kind, record.Changed, KeyValueRecord.Create(view))
             {
-                LacksVersion = record.Version <= 0,
                 Previous = old is null ? default : KeyValueRecord.Create(previous),
             };
         }

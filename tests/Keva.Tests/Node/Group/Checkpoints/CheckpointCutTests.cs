@@ -35,7 +35,7 @@ public sealed class CheckpointCutTests : IDisposable
         var setup = new StoreActorSetup(
             new StateMachine(),
             Session: 1,
-            ClusterConfiguration.OfVoters([new RaftMember(new NodeId(1), "n1", "n1:1", "n1:2")], CommandVersions.OneOrder),
+            ClusterConfiguration.OfVoters([new RaftMember(new NodeId(1), "n1", "n1:1", "n1:2")], CommandVersions.Latest),
             checkpoints,
             SettingsLoader.Load(new StartOptions()).Settings!.Journal with { CheckpointMaxLogEntries = 10 },
             HistoryBytes: 2000,

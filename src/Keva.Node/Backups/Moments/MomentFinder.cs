@@ -269,14 +269,27 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
     /// <summary>Returns null unless a history can have printed the time from these files.</summary>
     private RestorePoint? FindMarked(DateTimeOffset time, RestoreTarget target)
     {
-        var searches = chains.Select(chain => chain.FindMarked(time, trustsClock: true))
-            .Concat(chains.Select(chain => chain.FindMarked(time, trustsClock: false)));
-        if (!MarkedTime.HasMark(time) || searches.FirstOrDefault(one => one is not null) is not { } found)
+        if (!MarkedTime.HasMark(time))
         {
             return null;
         }
 
-        var revisions = NarrowMarked([.. found.Revisions.Order()], found.Start, time);
+        // Two nodes may have a moment in the same millisecond. The time does not say which of these moments the history has printed.
+        var found = chains.SelectMany(chain => chain.FindMarked(time, trustsClock: true)).ToList();
+        if (found.Count == 0)
+        {
+            found.AddRange(chains.SelectMany(chain => chain.FindMarked(time, trustsClock: false)));
+        }
+
+        if (found.Count == 0)
+        {
+            return null;
+        }
+
+        var revisions = NarrowMarked(
+            [.. found.SelectMany(one => one.Revisions).Distinct().Order()],
+            [.. found.Select(one => one.Start).OrderBy(start => start.Moment.Revision)],
+            time);
         if (revisions is not [var revision])
         {
             throw Choice($"{target} fits several revisions", revisions);
@@ -290,7 +303,7 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
     /// But a history prints only revisions that have changed a key.
     /// </summary>
     /// <param name="revisions">In order.</param>
-    private List<long> NarrowMarked(List<long> revisions, StoredBackup start, DateTimeOffset time)
+    private List<long> NarrowMarked(List<long> revisions, StoredBackup[] starts, DateTimeOffset time)
     {
         if (revisions.Count > 1 && UndoneKeys is { } keys)
         {
@@ -303,7 +316,7 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
         return revisions.Count > 1 ? Among(FindChanges(new UndoneKeys([], IsOneKey: false))) : revisions;
 
         List<long> FindChanges(UndoneKeys of) => new CloseChanges(disk, cluster, of, onFrame) { CountsExpiries = true }
-            .FindRevisions([start], time, after: revisions[0] - 1, upTo: revisions[^1]);
+            .FindRevisions(starts, time, after: revisions[0] - 1, upTo: revisions[^1]);
 
         List<long> Among(List<long> changes) => revisions.Intersect(changes).ToList() is [_, ..] some ? some : revisions;
     }

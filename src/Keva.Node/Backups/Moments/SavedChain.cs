@@ -65,9 +65,9 @@ internal sealed class SavedChain(IBackupDisk disk, ClusterFiles cluster, StoredB
             .Select(chain => new SavedChain(disk, cluster, [.. chain], onFrame)),
     ];
 
-    /// <summary>Returns the revisions that a <see cref="MarkedTime"/> names in this chain, and the backup that they follow.</summary>
+    /// <summary>Returns the revisions that a <see cref="MarkedTime"/> names in this chain.</summary>
     /// <param name="trustsClock">Reads only the files around the time. If the node's clock has jumped, the time may be in any file.</param>
-    public (StoredBackup Start, long[] Revisions)? FindMarked(DateTimeOffset time, bool trustsClock)
+    public IEnumerable<MarkedRevisions> FindMarked(DateTimeOffset time, bool trustsClock)
     {
         // A moment that was recorded while a backup was being opened may belong to the changes on either side of that backup.
         var saved = MarkedTime.WithoutMark(time);
@@ -82,7 +82,15 @@ internal sealed class SavedChain(IBackupDisk disk, ClusterFiles cluster, StoredB
             {
                 if (state.Moment.Time == saved && MarkedTime.RevisionsOf(time, before, state.Moment.Revision).ToArray() is [_, ..] named)
                 {
-                    return (start, named);
+                    yield return new MarkedRevisions(start, named);
+
+                    // If the backup lies within the moment, the moment's earlier revisions follow the backup before it.
+                    if (before > start.Moment.Revision)
+                    {
+                        yield break;
+                    }
+
+                    break;
                 }
 
                 before = state.Moment.Revision;
@@ -92,8 +100,6 @@ internal sealed class SavedChain(IBackupDisk disk, ClusterFiles cluster, StoredB
                 }
             }
         }
-
-        return null;
     }
 
     /// <summary>Returns the backup's own state, and then all later states of the chain.</summary>
@@ -147,3 +153,7 @@ internal sealed class SavedChain(IBackupDisk disk, ClusterFiles cluster, StoredB
         return state.CurrentUntil;
     }
 }
+
+/// <summary>The revisions that a <see cref="MarkedTime"/> names in one chain.</summary>
+/// <param name="Start">The backup that these revisions follow.</param>
+internal sealed record MarkedRevisions(StoredBackup Start, long[] Revisions);

@@ -132,6 +132,14 @@ internal sealed class SampleChain : IChangeSink
         return path;
     }
 
+    /// <summary>Takes a backup between two moments. The changes since the last moment are saved with the next one.</summary>
+    public void BackUpWithinMoment()
+    {
+        var unsaved = frame.WrittenSpan.ToArray();
+        BackUp();
+        frame.Write(unsaved);
+    }
+
     public void Add(long index, in Change change) => change.AppendTo(frame);
 
     public void Break(long index) => throw new InvalidOperationException("the sample has no repairs");

@@ -181,6 +181,26 @@ public sealed class UndoTimeTests : IDisposable
     }
 
     [Fact]
+    public async Task A_printed_time_gives_its_value_although_a_backup_lies_within_its_moment()
+    {
+        first.Run(Set("price", "good"));
+        var good = first.Revision;
+        first.Run(Set("price", "bad"));
+        first.BackUpWithinMoment();
+
+        // One of these revisions has the same mark as the good one.
+        for (var write = 0; write < 9_500; write++)
+        {
+            first.Run(Set("other", ""));
+        }
+
+        first.Save();
+        var printed = (await ReadHistoryAsync()).Single(value => value.Moment.Revision == good);
+
+        Assert.Equal(good, (await FindAsync(new RestoreTarget(Time: printed.Time))).Moment.Revision);
+    }
+
+    [Fact]
     public void A_time_that_has_lost_digits_names_no_revision()
     {
         for (var revision = 0L; revision < 20_000; revision++)

@@ -34,6 +34,7 @@ public sealed class OldClusterTests(ITestOutputHelper output)
             Assert.Equal(HttpStatusCode.ServiceUnavailable, (await node.Client.GetStaleAsync("key")).Status);
         }
 
+        Assert.Matches("to do .*keva cluster upgrade", (await first.OperateAsync("cluster", "status")).Output);
         await older.DoAsync("cluster", "upgrade");
 
         await cluster.WaitUntilReadyAsync();

@@ -114,6 +114,8 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
         { NotSimple: null, Text: "latest" } => latest,
         var value when value.NotSimple is not null || !NumberParser.TryParse<long>(value.Text, NumberStyles.AllowLeadingSign, out _) =>
             Refuse(value, "must be latest, or a whole number", latest),
+        var value when NumberParser.TryParse<long>(value.Text, NumberStyles.AllowLeadingSign, out var version) && version < min =>
+            Refuse(value, $"must be at least {min}, so remove this setting", latest),
         _ => Count(key, min, latest),
     };
 

@@ -15,6 +15,12 @@ internal sealed class SpaceRule : IWarningRule
 
     public Finding? Evaluate(NodeMeasurements measurements)
     {
+        // A node that waits for a higher command version takes part in no space, so it knows nothing about their health.
+        if (measurements.View.VersionWait is not null)
+        {
+            return null;
+        }
+
         spaces =
             measurements.Spaces.ToDictionary(space => space.Group, space => spaces.GetValueOrDefault(space.Group) ?? new ConditionTimer());
         var atRisk =

@@ -151,9 +151,18 @@ public sealed class ReferenceTests
             }
         }
 
-        // The 33 settings without a range: 9 switches, 3 choices, 3 names, a key, a hash, 2 addresses, 6 paths, 8 lists.
-        Assert.Equal(Defaults().Count - 33, checkedRanges);
+        // The 34 settings without a range: 9 switches, 4 choices, 3 names, a key, a hash, 2 addresses, 6 paths, 8 lists.
+        Assert.Equal(Defaults().Count - 34, checkedRanges);
     }
+
+    [Theory]
+    [InlineData("6", "remove this setting")]
+    [InlineData("15", "remove this setting")]
+    [InlineData("17", "must be from")]
+    public void A_command_version_at_which_no_cluster_serves_is_refused(string version, string advice) => Assert.Contains(
+        advice,
+        Assert.Single(SettingsLoader.Load(new StartOptions { Set = [$"cluster.command-version={version}"] }).Problems).Message,
+        StringComparison.Ordinal);
 
     [Fact]
     public void Every_setting_has_a_built_in_description()

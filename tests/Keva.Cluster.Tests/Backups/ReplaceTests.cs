@@ -75,8 +75,10 @@ public sealed partial class ReplaceTests(ITestOutputHelper output) : IDisposable
 
         string[] replace = ["restore", backups.Path, "--until", before, "--prefix", "bulk/", "--replace", "--yes"];
         await using var first = KevaProcess.Start([.. replace, "--save", directory.Sub("1"), "--address", node.Url]);
-        await Eventually.BecomesTrueAsync(() => Continuation().IsMatch(first.Output), "the command prints how to finish");
+        await Eventually.BecomesTrueAsync(
+            () => Continuation().IsMatch(first.Output) || first.HasExited, "the command prints how to finish");
         await first.KillAsync();
+        Assert.True(Continuation().IsMatch(first.Output), first.Errors);
         var command = Continuation().Match(first.Output).Groups["arguments"].Value.Split(' ');
         var second = await KevaProcess.RunAsync([.. command, "--save", directory.Sub("2")]);
 

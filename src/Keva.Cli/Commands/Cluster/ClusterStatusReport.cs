@@ -234,7 +234,7 @@ internal sealed class ClusterStatusReport
             }
 
             // A node that knows no committed configuration yet reports the first version.
-            if (basis.CommandVersion is > CommandVersions.First and < CommandVersions.Floor)
+            if (basis.CommandVersion is > CommandVersions.First and < CommandVersions.Floor && !CanUpgrade)
             {
                 yield return $"nodes of this release serve only at command version {CommandVersions.Floor}: take a backup, and run "
                     + "keva cluster upgrade at a node of 1.3.0; if a member is dead, restart all nodes with this release instead";
@@ -274,8 +274,7 @@ internal sealed class ClusterStatusReport
         }
     }
 
-    private bool CanUpgrade => basis.CommandVersion >= CommandVersions.Floor && basis.CommandVersion < CommandVersions.Latest
-        && !advice.Problems.Any()
+    private bool CanUpgrade => basis.CommandVersion < CommandVersions.Latest && !advice.Problems.Any()
         && Members.All(member => member.Version == Members[0].Version);
 
     public StatusOutput ToOutput() => new(

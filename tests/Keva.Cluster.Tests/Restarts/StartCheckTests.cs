@@ -10,7 +10,7 @@ namespace Keva.Cluster.Tests.Restarts;
 public sealed class StartCheckTests : IDisposable
 {
     // Gets the arguments "config show --config-file FILE".
-    private const string Script = "#!/bin/sh\ncat \"$4\" >/dev/null\n";
+    private const string Script = "#!/bin/sh\ntext=$(cat \"$4\")\n";
 
     private readonly TemporaryDirectory directory = new();
 

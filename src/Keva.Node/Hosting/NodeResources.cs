@@ -11,6 +11,7 @@ using Keva.Node.Gossip.Sockets;
 using Keva.Node.Hosting.Reconciling;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Membership.Joining;
+using Keva.Node.Recovery.Offline;
 using Keva.Node.Routing;
 using Keva.Node.Security;
 using Keva.Node.Security.Admission;

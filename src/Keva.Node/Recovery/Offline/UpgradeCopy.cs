@@ -5,14 +5,13 @@ using Keva.Journal.Sqlite;
 using Keva.Journal.Storage;
 using Keva.Node.Base;
 using Keva.Node.Base.Text;
-using Keva.Node.Recovery.Offline;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Store.Commands;
 using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Hosting;
+namespace Keva.Node.Recovery.Offline;
 
 /// <summary>
 /// The way back for a cluster below <see cref="CommandVersions.Floor"/>. Such a cluster raises its version by itself, and its old release

@@ -89,9 +89,10 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
         CountLeaderChanges();
         lostVotes.Observe(core.Configuration, core.PreviousConfiguration);
 
-        // The Raft configuration names the command version, which says which kinds of log entries all members can read. Trust that version
-        // only once the configuration is committed, because until then the configuration may be undone.
-        commandVersion = core.IsConfigurationCommitted ? Math.Max(commandVersion, core.Configuration.CommandVersion) : commandVersion;
+        // An uncommitted configuration may be undone, so its command version does not count. But the one before it is committed, because
+        // a leader makes one change at a time.
+        var committed = core.IsConfigurationCommitted ? core.Configuration : core.PreviousConfiguration;
+        commandVersion = Math.Max(commandVersion, committed.CommandVersion);
         var followers = core.Followers.ToDictionary(follower => follower.Id);
         var members = core.Configuration.Members
             .Where(member => !IsBeingReplaced(member))

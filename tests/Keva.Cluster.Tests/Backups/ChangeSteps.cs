@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
@@ -11,6 +12,9 @@ internal static class ChangeSteps
 {
     public static string[] SettingsFor(string directory) =>
         [$"backup.directory={directory}", "backup.changes=on", "warnings.low-disk-bytes=0B"];
+
+    /// <summary>The present time in microseconds. A seventh digit could by chance mark a revision, as in a time from a history.</summary>
+    public static string Now() => DateTime.UtcNow.ToString("yyyy-MM-dd'T'HH:mm:ss.ffffff'Z'", CultureInfo.InvariantCulture);
 
     /// <summary>The field <c>backup.changes</c> of the node's warnings.</summary>
     public static async Task<JsonElement> ChangesAsync(this NodeUnderTest node) =>

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using System.Text;
 using System.Text.RegularExpressions;
@@ -68,7 +67,7 @@ public sealed partial class ReplaceTests(ITestOutputHelper output) : IDisposable
         await BulkLoad.RunAsync([node.UserPort], connections: 8, Keys, "old"u8.ToArray());
         await WaitForRevisionAsync(backups.Path, await SetAsync(node, "x", "other"));
         await node.WaitUntilEarlierWritesAreSavedAsync();
-        var before = DateTime.UtcNow.ToString("o", CultureInfo.InvariantCulture);
+        var before = Now();
         await node.WaitUntilEarlierWritesAreSavedAsync();
         var mistake = await node.Client.SendAsync(HttpMethod.Delete, "/v1/storage/keys?prefix=bulk/");
         await WaitForRevisionAsync(backups.Path, mistake.Revision);

@@ -33,7 +33,7 @@ public sealed class UndoWithoutFilesTests(ITestOutputHelper output) : IDisposabl
         Assert.True((await node.Client.SetAsync("shop/photo", photo)).IsSuccess);
         Assert.True((await node.Client.SetAsync("shop/cache/price", "10")).IsSuccess);
         await Task.WhenAll(cluster.Nodes.Select(one => one.WaitUntilEarlierWritesAreSavedAsync()));
-        var moment = DateTime.UtcNow.ToString("o", CultureInfo.InvariantCulture);
+        var moment = ChangeSteps.Now();
         await Task.WhenAll(cluster.Nodes.Select(one => one.WaitUntilEarlierWritesAreSavedAsync()));
         Assert.True((await node.Client.DeleteAsync("shop/photo")).IsSuccess);
         Assert.True((await node.Client.SetAsync("shop/cache/price", "0")).IsSuccess);

@@ -2,6 +2,7 @@ using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
 using Keva.Node.Recovery.Offline;
 using Keva.Raft;
+using Keva.Raft.Driver;
 using Keva.Simulator.Disks;
 using Keva.Simulator.World;
 
@@ -36,6 +37,11 @@ internal sealed class SimulatedDirectory(SimulatedCluster cluster, SimulatedMach
     public string ReadQuarantine() => machine.OpenHistoryFiles().Quarantine;
 
     public bool HasCheckpoint(GroupId group) => group == GroupId.Zero || machine.HasCheckpointOf(group);
+
+    // No seed goes back to an older release.
+    public void KeepOldFiles(RecoveredLog log)
+    {
+    }
 
     public void FoundNewCluster(ulong cluster, ReadOnlyMemory<byte> firstConfiguration) =>
         machine.Identity.Current = Identity.AsFounderOf(cluster, firstConfiguration);

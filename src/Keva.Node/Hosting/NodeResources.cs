@@ -104,7 +104,7 @@ internal sealed class NodeResources : IAsyncDisposable
         NodeResources? resources = null;
         try
         {
-            await new UpgradeCopy(foundation.Directory, logger, TimeProvider.System).KeepAsync(cancellation);
+            await new UpgradeCopy(foundation.Directory).KeepBeforeStartAsync(logger, TimeProvider.System, cancellation);
             stored = SqliteCheckpointStore.Open(foundation.Directory.CheckpointPath);
             resources = new NodeResources(foundation, stored, logger);
             await resources.ListenAsync(logger);

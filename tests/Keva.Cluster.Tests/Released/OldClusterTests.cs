@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
 using Keva.Store.Commands;
 
@@ -133,6 +134,35 @@ public sealed class OldClusterTests(ITestOutputHelper output)
         Start(node, before);
         await node.WaitUntilReadyAsync();
         Assert.Equal((OldVersion, "old"), (await CommandVersionAsync(node), (await node.Client.GetAsync("key")).Text));
+    }
+
+    [FactIfCommit(Releases.Neighbour)]
+    public async Task A_recovery_of_old_data_keeps_copies_that_the_older_release_opens()
+    {
+        await using var cluster = await StartOldClusterAsync();
+        var (recovered, adopted) = (cluster.Nodes[0], cluster.Nodes[1]);
+        var before = recovered.Program;
+        await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
+        string[] recover = ["cluster", "recover", "--format", "json", "--working-directory"];
+
+        await KevaProcess.RunAsync([.. recover, recovered.DataDirectory]);
+        Assert.False(Directory.Exists(CopyOf(recovered)));
+        var made = await KevaProcess.RunAsync([.. recover, recovered.DataDirectory, "--yes"]);
+        Assert.True(made.ExitCode == 0, made.Errors);
+        var id = JsonElement.Parse(made.Output).GetProperty("new_cluster").GetString()!;
+        var prepared = await KevaProcess.RunAsync([.. recover, adopted.DataDirectory, "--yes", "--into", id]);
+        Assert.True(prepared.ExitCode == 0, prepared.Errors);
+
+        // The second node starts with an empty log, which must not replace its copy.
+        NodeUnderTest[] survivors = [recovered, adopted];
+        Array.ForEach(survivors, node => Start(node, program: null));
+        await cluster.WaitUntilReadyAsync();
+        await Task.WhenAll(survivors.Select(node => node.KillAsync()));
+
+        Array.ForEach(survivors, GoBack);
+        Array.ForEach(survivors, node => Start(node, before));
+        await cluster.WaitUntilReadyAsync();
+        await AssertHasKeysAsync(adopted, OldVersion);
     }
 
     [FactIfMayMount]

@@ -1,6 +1,7 @@
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
 using Keva.Raft;
+using Keva.Raft.Driver;
 
 namespace Keva.Node.Recovery.Offline;
 
@@ -27,6 +28,9 @@ internal interface IStoppedDirectory : INodeFiles, IDisposable
     string ReadQuarantine();
 
     bool HasCheckpoint(GroupId group);
+
+    /// <inheritdoc cref="UpgradeCopy.KeepBeforeRecovery"/>
+    void KeepOldFiles(RecoveredLog log);
 
     /// <inheritdoc cref="WorkingDirectory.FoundAnew"/>
     void FoundNewCluster(ulong cluster, ReadOnlyMemory<byte> firstConfiguration);

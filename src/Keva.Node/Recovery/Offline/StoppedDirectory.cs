@@ -3,6 +3,7 @@ using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
 using Keva.Node.Contracts;
 using Keva.Raft;
+using Keva.Raft.Driver;
 
 namespace Keva.Node.Recovery.Offline;
 
@@ -28,6 +29,8 @@ internal sealed class StoppedDirectory(WorkingDirectory held, Func<string, IJour
         System.IO.Path.Combine(Path, HistoryFiles.QuarantineName) is var file && File.Exists(file) ? File.ReadAllText(file) : "";
 
     public bool HasCheckpoint(GroupId group) => File.Exists(CheckpointPathOf(group));
+
+    public void KeepOldFiles(RecoveredLog log) => new UpgradeCopy(held).KeepBeforeRecovery(log);
 
     public void FoundNewCluster(ulong cluster, ReadOnlyMemory<byte> firstConfiguration) => held.FoundAnew(cluster, firstConfiguration);
 

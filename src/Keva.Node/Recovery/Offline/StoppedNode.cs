@@ -14,6 +14,7 @@ using Keva.Node.Recovery.Replicas;
 using Keva.Node.Recovery.Restores;
 using Keva.Node.Routing;
 using Keva.Raft;
+using Keva.Raft.Driver;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Layouts;
@@ -32,17 +33,20 @@ internal sealed class StoppedNode : IDisposable
 
     private readonly IStoppedDirectory directory;
     private readonly StoppedJournal journal;
+    private readonly RecoveredLog log;
     private readonly ClusterRecovery recovery;
     private readonly IReadOnlyList<(Space Space, StoredGroup? Replica)> spaces;
 
     private StoppedNode(
         IStoppedDirectory directory,
         StoppedJournal journal,
+        RecoveredLog log,
         ClusterRecovery recovery,
         IReadOnlyList<(Space Space, StoredGroup? Replica)> spaces)
     {
         this.directory = directory;
         this.journal = journal;
+        this.log = log;
         this.recovery = recovery;
         this.spaces = spaces;
         Survivor = recovery.Survivor with { Spaces = [.. spaces.Select(space => Describe(space.Space, space.Replica))] };
@@ -88,14 +92,15 @@ internal sealed class StoppedNode : IDisposable
             RequireRecoverable(held);
             opened = held.OpenJournal();
             var checkpoint = await LoadCheckpointAsync(held, GroupId.Zero);
-            var plan = ClusterRecovery.Plan(held.Identity, await opened.ReadAsync(GroupId.Zero), checkpoint);
+            var log = await opened.ReadAsync(GroupId.Zero);
+            var plan = ClusterRecovery.Plan(held.Identity, log, checkpoint);
             var replicas = new List<(Space Space, StoredGroup? Replica)>();
             foreach (var space in plan.State.Spaces.All)
             {
                 replicas.Add((space, await StoredGroup.FindAsync(space, plan.State.Spaces, one => ReadReplicaAsync(held, opened, one))));
             }
 
-            return new StoppedNode(held, opened, plan, replicas) { StepDone = stepDone };
+            return new StoppedNode(held, opened, log, plan, replicas) { StepDone = stepDone };
         }
         catch
         {
@@ -165,6 +170,7 @@ internal sealed class StoppedNode : IDisposable
     /// <exception cref="IOException">The recovery failed. The message says why. The recovery can be repeated.</exception>
     public async Task RecoverAsync(ClusterId cluster, DateTimeOffset time)
     {
+        directory.KeepOldFiles(log);
         recovery.PrepareState(directory.Identity, time);
         using var checkpoints = directory.OpenCheckpoints(GroupId.Zero);
         using var state = await CheckpointBuilder.BeginAsync(checkpoints);
@@ -194,6 +200,7 @@ internal sealed class StoppedNode : IDisposable
     /// <param name="backup">The backup, read up to the end of its description.</param>
     internal Task RestoreMainAsync(BackupReader backup, BackupDescription description, ClusterId cluster, DateTimeOffset time)
     {
+        directory.KeepOldFiles(log);
         string[] former = [.. FormerClusters.Of(recovery.State, directory.Identity), Survivor.Cluster.ToString()];
         var table = GroupTable.Of(recovery.State, former, recovery.Configuration.CommandVersion);
 

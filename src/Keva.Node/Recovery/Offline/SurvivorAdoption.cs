@@ -30,7 +30,7 @@ internal static class SurvivorAdoption
     {
         Require(directory, cluster);
         using var journal = directory.OpenJournal();
-        await journal.ReadAsync(GroupId.Zero);
+        directory.KeepOldFiles(await journal.ReadAsync(GroupId.Zero));
 
         // The node gets the new cluster's id last. With that id and its old log, it could mix two histories.
         directory.SetAdmitted(isAdmitted: false);

@@ -6,6 +6,7 @@ using Keva.Journal.Storage;
 using Keva.Node.Base;
 using Keva.Node.Base.Text;
 using Keva.Raft;
+using Keva.Raft.Driver;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Store.Commands;
@@ -15,9 +16,9 @@ namespace Keva.Node.Recovery.Offline;
 
 /// <summary>
 /// The way back for a cluster below <see cref="CommandVersions.Floor"/>. Such a cluster raises its version by itself, and its old release
-/// may be unable to read it afterwards. So before the node changes any of its files, it copies them into a folder of its working directory.
+/// may be unable to read it afterwards. So before a start or a recovery changes the files, they are copied into a folder beside them.
 /// </summary>
-internal sealed class UpgradeCopy(WorkingDirectory directory, ILogger logger, TimeProvider clock)
+internal sealed class UpgradeCopy(WorkingDirectory directory)
 {
     private const string FolderName = "before-upgrade";
 
@@ -40,33 +41,41 @@ internal sealed class UpgradeCopy(WorkingDirectory directory, ILogger logger, Ti
 
     private string Unfinished => target + ".unfinished";
 
-    /// <summary>Makes the copy if the node needs one, and waits while the disk lacks the room.</summary>
+    /// <summary>Makes the copy if a starting node needs one, and waits while the disk lacks the room.</summary>
     /// <exception cref="IOException">The node's files cannot be read, or the copy cannot be written.</exception>
-    public async Task KeepAsync(CancellationToken cancellation)
+    public async Task KeepBeforeStartAsync(ILogger logger, TimeProvider clock, CancellationToken cancellation)
     {
-        if (await FindEndOfOldLogAsync() is not { } end)
+        if (!MayBeOld() || await ReadPositionAsync() is not { } position)
         {
             return;
         }
 
-        // An earlier copy is outdated if the old release has written to the log since.
-        var position = end.Value.ToString(CultureInfo.InvariantCulture);
-        try
+        var hasLogged = false;
+        while (!TryKeep(position, cancellation, out var needed, out var free))
         {
-            var positionFile = Path.Combine(target, PositionName);
-            if (!File.Exists(positionFile) || await File.ReadAllTextAsync(positionFile, cancellation) != position)
+            if (!hasLogged)
             {
-                DeleteFolder(Unfinished);
-                await WaitForRoomAsync(cancellation);
-                Copy(position, cancellation);
+                NodeLog.UpgradeCopyLacksRoom(logger, target, SizeText.Format(needed), SizeText.Format(free));
+                hasLogged = true;
             }
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
-        {
-            throw new IOException($"cannot copy the older release's files to {target}: {exception.Message}", exception);
+
+            await Task.Delay(RetryInterval, clock, cancellation);
         }
 
         NodeLog.UpgradeCopyKept(logger, CommandVersions.Floor, target);
+    }
+
+    /// <summary>Makes the copy if a node that is about to be recovered needs one.</summary>
+    /// <param name="log">The log of group 0.</param>
+    /// <exception cref="IOException">The disk lacks the room, or the copy cannot be written.</exception>
+    public void KeepBeforeRecovery(RecoveredLog log)
+    {
+        if (MayBeOld() && PositionOf(log) is { } position && !TryKeep(position, CancellationToken.None, out var needed, out var free))
+        {
+            throw new IOException(
+                $"the data is from an older release, so its files must first be copied to {target}. That needs {SizeText.Format(needed)}, "
+                + $"but only {SizeText.Format(free)} is free. Make room, and try again");
+        }
     }
 
     private static bool HasFloor(ClusterConfiguration? configuration) => configuration?.CommandVersion >= CommandVersions.Floor;
@@ -82,34 +91,15 @@ internal sealed class UpgradeCopy(WorkingDirectory directory, ILogger logger, Ti
         }
     }
 
-    /// <summary>Returns null unless an older release has written the directory, and has left its cluster below the floor.</summary>
-    private async Task<LogIndex?> FindEndOfOldLogAsync()
+    /// <summary>Where the log ends. Null if the log has reached the floor, or is empty, as on a survivor that must join anew.</summary>
+    private static LogIndex? PositionOf(RecoveredLog log)
     {
-        // Only releases from 2.0 on create directories that are closed by default.
-        var identity = directory.Identity;
-        if (!identity.IsFormed || identity.IsClosedByDefault || HasFloor(identity.FirstConfiguration))
+        if (HasFloor(log.StartConfiguration) || log.Entries.Any(entry => entry.Kind == EntryKind.Configuration && HasFloor(entry.Payload)))
         {
             return null;
         }
 
-        if (new FileInfo(directory.CheckpointPath) is { Exists: true, Length: > 0 })
-        {
-            using var checkpoint = CheckpointFile.OpenSnapshot(directory.CheckpointPath);
-            if (HasFloor(checkpoint.ReadMetadata()?.Metadata.Configuration))
-            {
-                return null;
-            }
-        }
-
-        // Only an actor system can read the SQL journal. It may contain the raise already, so such a node keeps its first copy for good.
-        if (identity.Journal == JournalKind.Sql)
-        {
-            return LogIndex.Zero;
-        }
-
-        using var journal = new StoppedJournal(directory.JournalPath, StoppedJournal.Open);
-        var log = await journal.ReadAsync(GroupId.Zero);
-        if (HasFloor(log.StartConfiguration) || log.Entries.Any(entry => entry.Kind == EntryKind.Configuration && HasFloor(entry.Payload)))
+        if (log.Start.Index == LogIndex.Zero && log.Entries.Count == 0)
         {
             return null;
         }
@@ -119,23 +109,69 @@ internal sealed class UpgradeCopy(WorkingDirectory directory, ILogger logger, Ti
         return new LogIndex(log.Start.Index.Value + log.Entries.Count - emptyAtEnd);
     }
 
+    /// <summary>Whether an older release has written the directory, and only its log could show that it has reached the floor.</summary>
+    private bool MayBeOld()
+    {
+        // Only releases from 2.0 on create directories that are closed by default.
+        var identity = directory.Identity;
+        if (!identity.IsFormed || identity.IsClosedByDefault || HasFloor(identity.FirstConfiguration))
+        {
+            return false;
+        }
+
+        if (new FileInfo(directory.CheckpointPath) is not { Exists: true, Length: > 0 })
+        {
+            return true;
+        }
+
+        using var checkpoint = CheckpointFile.OpenSnapshot(directory.CheckpointPath);
+        return !HasFloor(checkpoint.ReadMetadata()?.Metadata.Configuration);
+    }
+
+    private async Task<LogIndex?> ReadPositionAsync()
+    {
+        // Only an actor system can read the SQL journal. It may contain the raise already, so such a node keeps its first copy for good.
+        if (directory.Identity.Journal == JournalKind.Sql)
+        {
+            return LogIndex.Zero;
+        }
+
+        using var journal = new StoppedJournal(directory.JournalPath, StoppedJournal.Open);
+        return PositionOf(await journal.ReadAsync(GroupId.Zero));
+    }
+
     private IEnumerable<FileInfo> FindFiles() => DataFiles
         .SelectMany(new DirectoryInfo(directory.DirectoryPath).EnumerateFiles)
         .Where(file => !file.Name.EndsWith("-shm", StringComparison.Ordinal) && !file.Name.EndsWith("-reserve", StringComparison.Ordinal));
 
-    private async Task WaitForRoomAsync(CancellationToken cancellation)
+    /// <summary>Returns false if the disk lacks the room.</summary>
+    private bool TryKeep(LogIndex end, CancellationToken cancellation, out long needed, out long free)
     {
-        var needed = FindFiles().Sum(file => file.Length) + SpareBytes;
-        var hasLogged = false;
-        while (DiskSpace.FreeBytesFor(target) is { } free && free < needed)
+        (needed, free) = (0, 0);
+        try
         {
-            if (!hasLogged)
+            // An earlier copy is outdated if the old release has written to the log since.
+            var position = end.Value.ToString(CultureInfo.InvariantCulture);
+            var positionFile = Path.Combine(target, PositionName);
+            if (File.Exists(positionFile) && File.ReadAllText(positionFile) == position)
             {
-                NodeLog.UpgradeCopyLacksRoom(logger, target, SizeText.Format(needed), SizeText.Format(free));
-                hasLogged = true;
+                return true;
             }
 
-            await Task.Delay(RetryInterval, clock, cancellation);
+            DeleteFolder(Unfinished);
+            needed = FindFiles().Sum(file => file.Length) + SpareBytes;
+            free = DiskSpace.FreeBytesFor(target) ?? long.MaxValue;
+            if (free < needed)
+            {
+                return false;
+            }
+
+            Copy(position, cancellation);
+            return true;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            throw new IOException($"cannot copy the older release's files to {target}: {exception.Message}", exception);
         }
     }
 

@@ -55,8 +55,8 @@ internal sealed class BackupRun
 
     public void Run()
     {
-        nodes.StartAll();
         cluster.World.Execute(writers.Start);
+        nodes.StartAll();
         terminal.Await("all nodes are ready", nodes.AreAllReady);
         cluster.World.AdvanceBy(TimeSpan.FromSeconds(2));
         StartAllClients();
@@ -191,7 +191,7 @@ internal sealed class BackupRun
     ])();
 
     private bool Spread() => terminal.Change(nodes.AnyNode, "spread", async services =>
-        (await services.Layouts.SpreadAsync(new SpreadRequest { Prefix = Moving, Parts = random.Between(1, 3) })).Failure);
+        (await services.Layouts.SpreadAsync(new SpreadRequest { Prefix = Moving, Parts = random.Between(1, 3), Force = true })).Failure);
 
     private void ChangeSpace()
     {

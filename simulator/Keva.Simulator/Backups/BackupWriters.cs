@@ -2,7 +2,7 @@ using Keva.Api;
 using Keva.Node.Backups.Changes;
 using Keva.Node.Backups.Copies;
 using Keva.Node.Backups.Schedule;
-using Keva.Node.Hosting;
+using Keva.Node.Backups.Transfer;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
@@ -10,8 +10,8 @@ using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Backups;
 
-/// <summary>Runs the product's scheduler on the nodes that have a backup directory, and checks the directory's bounds.</summary>
-internal sealed class BackupWriters(SimulatedCluster cluster, BackupPlan plan, SeededRandom random)
+/// <summary>The backup directory that some of the nodes share. Checks the directory's bounds.</summary>
+internal sealed class BackupWriters(SimulatedCluster cluster, BackupPlan plan, SeededRandom random) : IBackupVolume
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
@@ -20,6 +20,8 @@ internal sealed class BackupWriters(SimulatedCluster cluster, BackupPlan plan, S
     private readonly Dictionary<string, TimeSpan> limitReachedAt = new(StringComparer.Ordinal);
 
     public SimulatedBackupDisk Disk { get; } = new();
+
+    IBackupDisk IBackupVolume.Disk => Disk;
 
     public WriterClocks Clocks { get; } = new();
 
@@ -31,12 +33,18 @@ internal sealed class BackupWriters(SimulatedCluster cluster, BackupPlan plan, S
 
     public IEnumerable<SimulatedProcess> Processes => writers.Keys;
 
-    public ChangeStatusModel?[] Statuses => [.. writers.Values.Select(writer => writer.Scheduler?.Status.Changes)];
+    public ChangeStatusModel?[] Statuses => [.. writers.Keys.Select(process => process.Parts?.Backups?.Status.Changes)];
 
     public bool AreCurrent => writers.Count == plan.Writers && Statuses.All(status => status is { AgeSeconds: <= 1, Problem: null });
 
+    /// <summary>Call this before the nodes start.</summary>
     public void Start()
     {
+        foreach (var machine in cluster.Machines.Take(plan.Writers))
+        {
+            machine.BackupVolume = this;
+        }
+
         Disk.Changed = () => cluster.Guard(CheckBounds);
         Poll();
     }
@@ -65,7 +73,7 @@ internal sealed class BackupWriters(SimulatedCluster cluster, BackupPlan plan, S
     /// <summary>Returns false if the machine's node cannot answer a follower now.</summary>
     public bool TryServe(SimulatedMachine machine, Func<IBackupFiles, Task> serve)
     {
-        if (machine.Process is not { Host.IsPaused: false } process || writers.GetValueOrDefault(process)?.Scheduler is not { } scheduler)
+        if (machine.Process is not { Host.IsPaused: false, Gateway: not null, Parts.Backups: { } scheduler } process)
         {
             return false;
         }
@@ -86,18 +94,13 @@ internal sealed class BackupWriters(SimulatedCluster cluster, BackupPlan plan, S
             }
         }
 
-        foreach (var process in cluster.Running.Where(process => process.Machine.Number <= plan.Writers && !process.Host.IsPaused))
-        {
-            if (process.Gateway is not null && !writers.ContainsKey(process))
-            {
-                Begin(process, writers[process] = new Writer());
-            }
-        }
-
         cluster.Machines.Take(plan.Writers).ToList().ForEach(machine => Clocks.Read(machine, cluster.World.Now));
-        foreach (var (process, writer) in writers)
+        foreach (var process in writers.Keys)
         {
-            if (writer.Scheduler?.Status.Changes?.Problem?.Contains("changes-max-bytes", StringComparison.Ordinal) == true)
+            var scheduler = process.Parts!.Backups!;
+            var isEarly = !scheduler.IsRunning && !process.IsStopping;
+            cluster.Guard(() => Require(!isEarly, "backups: the scheduler runs as long as its node", $"it has ended on {process}"));
+            if (scheduler.Status.Changes?.Problem?.Contains("changes-max-bytes", StringComparison.Ordinal) == true)
             {
                 limitReachedAt[process.Machine.Name] = cluster.World.Now;
             }
@@ -117,24 +120,14 @@ internal sealed class BackupWriters(SimulatedCluster cluster, BackupPlan plan, S
         Disk.Tear = null;
     }
 
-    private void Begin(SimulatedProcess process, Writer writer) => process.TryUse(
-        services =>
+    BackupDirectory IBackupVolume.Open(SimulatedProcess process)
+    {
+        if (!writers.TryGetValue(process, out var writer))
         {
-            var ports = BackupSchedulerFactory.PortsOf(services, () => OpenDirectory(process, writer), () => null, lowDiskBytes: 0);
-            writer.Scheduler = new BackupScheduler(plan.Settings, ports, process.Host.TimeProvider, cluster.Logger);
-            new ProcessContext(process).Post(_ => _ = RunAsync(writer.Scheduler), state: null);
-            return Task.FromResult(true);
-        },
-        static _ => { });
+            writer = new Writer();
+            writers.Add(process, writer);
+        }
 
-    private async Task RunAsync(BackupScheduler scheduler)
-    {
-        await scheduler.RunAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        cluster.Guard(() => Require(false, "backups: the scheduler runs as long as its node", $"it has ended"));
-    }
-
-    private BackupDirectory OpenDirectory(SimulatedProcess process, Writer writer)
-    {
         var queue = new Queue<Action>();
         writer.Queues.Add(queue);
         return new BackupDirectory(Disk, Post, process.Host.TimeProvider);
@@ -186,8 +179,6 @@ internal sealed class BackupWriters(SimulatedCluster cluster, BackupPlan plan, S
 
     private sealed class Writer
     {
-        public BackupScheduler? Scheduler { get; set; }
-
         /// <summary>The calls that wait for each of the process's threads.</summary>
         public List<Queue<Action>> Queues { get; } = [];
     }

@@ -126,7 +126,7 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, SeededR
     }
 
     private bool Spread(string prefix) => terminal.Change(Faults.AnyNode, $"spread {prefix}", async services =>
-        (await services.Layouts.SpreadAsync(new SpreadRequest { Prefix = prefix, Parts = plan.Parts })).Failure);
+        (await services.Layouts.SpreadAsync(new SpreadRequest { Prefix = prefix, Parts = plan.Parts, Force = true })).Failure);
 
     private void WaitUntilWhole() => terminal.Await("all nodes are ready, and nothing moves", () => Faults.AreAllReady()
         && cluster.Running.Select(process => process.Spaces.Table)

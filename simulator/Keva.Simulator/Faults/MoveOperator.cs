@@ -80,6 +80,7 @@ internal sealed class MoveOperator(SimulatedCluster cluster, MovePlan plan, Seed
     private SpreadRequest DrawSpread(string prefix) => new()
     {
         Prefix = prefix,
+        Force = true,
         Parts = random.Between(1, MaxParts),
         Replicas = random.Chance(0.1) ? Space.ManyReplicas : null,
         Together = prefix == MovingKeys.Orders && (plan.KeepsOrdersTogether || random.Chance(0.5)) ? "/" : "",

@@ -233,7 +233,7 @@ internal sealed class LossRun
     }
 
     private void Spread(string prefix, int parts) => terminal.Change(AnyNode, $"spread {prefix}", async services =>
-        (await services.Layouts.SpreadAsync(new SpreadRequest { Prefix = prefix, Parts = parts })).Failure);
+        (await services.Layouts.SpreadAsync(new SpreadRequest { Prefix = prefix, Parts = parts, Force = true })).Failure);
 
     private void StopOneNode() => cluster.World.Execute(() => cluster.Crash(AnyNode.Machine));
 

@@ -1,12 +1,22 @@
 using Keva.Node.Contracts;
+using Keva.Node.Health;
 using Keva.Node.Transport;
 using Keva.Simulator.World;
 
 namespace Keva.Simulator.Network;
 
 /// <summary>Connects one process to other nodes.</summary>
-internal sealed class SimulatedPeerNetwork(SimulatedNetwork network, SimulatedProcess process) : IPeerNetwork
+internal sealed class SimulatedPeerNetwork(SimulatedNetwork network, SimulatedProcess process) : IPeerNetwork, IPeerLinks
 {
+    /// <summary>Simulated links have neither relays nor certificates.</summary>
+    public IReadOnlyList<Detour> Detours => [];
+
+    public bool HasUnusableCertificate => false;
+
+    public void SetMembers(IReadOnlyList<PeerTarget> members)
+    {
+    }
+
     public void Listen(string host, int port, IInboundPeers inbound)
     {
         // There is nothing to do: the simulation finds the inbound side of each process itself.

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Keva.Node.Backups.Schedule;
-using Keva.Node.Hosting;
+using Keva.Node.Backups.Transfer;
 using Keva.Node.Recovery.Offline;
 using Keva.Node.Recovery.Unattended;
 using Keva.Simulator.Actors;
@@ -11,7 +11,7 @@ using Keva.Simulator.World;
 namespace Keva.Simulator.Operations;
 
 /// <summary>A pod's two volumes. The product's scheduler writes the backups, and its recovery changes the data.</summary>
-internal sealed class PodVolumes(SimulatedCluster cluster, SimulatedMachine machine) : IRecoveryDirectory
+internal sealed class PodVolumes(SimulatedCluster cluster, SimulatedMachine machine) : IRecoveryDirectory, IBackupVolume
 {
     private static readonly TimeSpan MaxDiskDelay = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan MaxStepTime = TimeSpan.FromMilliseconds(60);
@@ -20,6 +20,8 @@ internal sealed class PodVolumes(SimulatedCluster cluster, SimulatedMachine mach
     private TimeProvider clock = TimeProvider.System;
 
     public SimulatedBackupDisk Backups { get; set; } = new();
+
+    IBackupDisk IBackupVolume.Disk => Backups;
 
     public BackupSurvey Survey => new([Backups], long.MaxValue);
 
@@ -30,16 +32,6 @@ internal sealed class PodVolumes(SimulatedCluster cluster, SimulatedMachine mach
     public double InterruptionRate { get; set; }
 
     private SeededRandom Random => cluster.FeatureRandom;
-
-    public void StartBackups(SimulatedProcess process, BackupSettings settings) => process.TryUse(
-        services =>
-        {
-            var ports = BackupSchedulerFactory.PortsOf(services, () => OpenBackups(process), () => null, lowDiskBytes: 0);
-            var scheduler = new BackupScheduler(settings, ports, process.Host.TimeProvider, cluster.Logger);
-            new ProcessContext(process).Post(_ => _ = scheduler.RunAsync(), state: null);
-            return Task.FromResult(true);
-        },
-        static _ => { });
 
     /// <summary>Takes the step of a process that has ended.</summary>
     public void Take(RecoveryStep step, SimulatedProcess ended, Action done)
@@ -100,7 +92,7 @@ internal sealed class PodVolumes(SimulatedCluster cluster, SimulatedMachine mach
         }
     }
 
-    private BackupDirectory OpenBackups(SimulatedProcess process)
+    BackupDirectory IBackupVolume.Open(SimulatedProcess process)
     {
         var readyAt = cluster.World.Now;
         return new BackupDirectory(Backups, Post, process.Host.TimeProvider);

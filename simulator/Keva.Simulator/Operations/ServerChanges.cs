@@ -58,11 +58,7 @@ internal sealed class ServerChanges(SimulatedCluster cluster, OperationsPlan pla
         var request = new RemoveMember(Name: null, OnlyIfFailed: false, Force: plan.Voters == MinNodes);
         fleet.WaitUntil($"{node} leaves", () => node.IsAvailable && fleet.Operator.Ask(node.Machine.Process!, request) is null);
         node.IsWanted = false;
-        if (node.Machine.Process is { } process)
-        {
-            process.HasLeft = true;
-            fleet.Signal(node);
-        }
+        fleet.Signal(node);
     }
 
     /// <summary>Replaces all nodes by nodes with new names. The new cluster may have another size.</summary>

@@ -1,6 +1,5 @@
 using System.Text;
 using Keva.Api;
-using Keva.Node.Hosting.Reconciling;
 using Keva.Node.Membership.Stops;
 using Keva.Node.Recovery.Unattended;
 using Keva.Simulator.World;
@@ -8,14 +7,23 @@ using Keva.Simulator.World;
 namespace Keva.Simulator.Operations;
 
 /// <summary>A node under systemd or a kubelet, with its real reconciler and its real stop permits.</summary>
-internal class SupervisedNode(SimulatedCluster cluster, SimulatedMachine machine)
+internal class SupervisedNode : ISupervisor
 {
-    private SimulatedProcess? reconciled;
+    private readonly SimulatedCluster cluster;
+    private readonly SimulatedMachine machine;
     private SimulatedProcess? terminating;
     private SimulatedProcess? asking;
     private StopKind kind;
-    private Reconciler? reconciler;
     private string mounted = "";
+
+    public SupervisedNode(SimulatedCluster cluster, SimulatedMachine machine)
+    {
+        this.cluster = cluster;
+        this.machine = machine;
+        Volumes = new PodVolumes(cluster, machine);
+        machine.Supervisor = this;
+        machine.BackupVolume = Volumes;
+    }
 
     public SimulatedMachine Machine => machine;
 
@@ -32,7 +40,7 @@ internal class SupervisedNode(SimulatedCluster cluster, SimulatedMachine machine
     public string? DesiredStateAtStart { get; set; }
 
     /// <summary>The text of the warning <c>desired_state</c>.</summary>
-    public string Warning => machine.IsRunning && reconciler?.Finding is { } finding ? $"{finding.Text} {finding.Hint}" : "";
+    public string Warning => machine.Process?.Parts?.Reconciler.Finding is { } finding ? $"{finding.Text} {finding.Hint}" : "";
 
     /// <summary>Whether the node has stopped for a step of a recovery.</summary>
     public bool IsRecovering { get; private set; }
@@ -45,7 +53,7 @@ internal class SupervisedNode(SimulatedCluster cluster, SimulatedMachine machine
     /// <summary>Called when the node has got leave to stop, with the reason.</summary>
     public Action<StopPermitModel>? Permitted { get; set; }
 
-    public PodVolumes Volumes { get; } = new(cluster, machine);
+    public PodVolumes Volumes { get; }
 
     /// <summary>Runs <c>keva cluster await-stop</c>, and then stops the node.</summary>
     public void Terminate(StopKind request = StopKind.Termination)
@@ -67,24 +75,9 @@ internal class SupervisedNode(SimulatedCluster cluster, SimulatedMachine machine
             return;
         }
 
-        if (reconciled != process)
-        {
-            DesiredState = DesiredStateAtStart ?? DesiredState;
-        }
-
         if (!IsTerminating)
         {
             mounted = DesiredState;
-        }
-
-        if (reconciled != process)
-        {
-            reconciled = process;
-            reconciler = process.StartReconciler(() => Encoding.UTF8.GetBytes(mounted), Volumes.Survey, step => Recover(process, step));
-            if (cluster.Plan.Operations?.Backups is { } backups)
-            {
-                Volumes.StartBackups(process, backups);
-            }
         }
 
         if (terminating == process && asking != process)
@@ -96,7 +89,15 @@ internal class SupervisedNode(SimulatedCluster cluster, SimulatedMachine machine
 
     public override string ToString() => machine.Name;
 
-    private void Recover(SimulatedProcess process, RecoveryStep step)
+    void ISupervisor.OnStarting()
+    {
+        DesiredState = DesiredStateAtStart ?? DesiredState;
+        mounted = DesiredState;
+    }
+
+    byte[] ISupervisor.ReadDesiredState() => Encoding.UTF8.GetBytes(mounted);
+
+    void ISupervisor.Restart(SimulatedProcess process, RecoveryStep step)
     {
         // Raft's rules hold until a volume is lost.
         cluster.Guard(() => Rules.Rule.Require(!cluster.ChecksRules, "no recovery without a loss", $"{process} {step}"));

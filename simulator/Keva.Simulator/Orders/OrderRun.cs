@@ -1,4 +1,3 @@
-using Keva.Api;
 using Keva.Node.Contracts;
 using Keva.Simulator.Actors;
 using Keva.Simulator.Faults;
@@ -93,7 +92,7 @@ internal sealed class OrderRun(SimulatedCluster cluster, OrderPlan plan, SeededR
     }
 
     private bool Spread() => terminal.Change(Faults.AnyNode, "spread", async services => (await services.Layouts.SpreadAsync(
-        new SpreadRequest { Prefix = PairClients.Prefix, Parts = random.Between(1, 4), Together = random.Pick(["", "", "/"]) })).Failure);
+        new() { Prefix = PairClients.Prefix, Parts = random.Between(1, 4), Together = random.Pick(["", "", "/"]), Force = true })).Failure);
 
     private void Move() => random.Pick<Func<bool>>(
     [

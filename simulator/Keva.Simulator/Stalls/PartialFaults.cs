@@ -18,7 +18,7 @@ internal sealed class PartialFaults(SimulatedCluster cluster, SeededRandom rando
             case PartialFault.SlowDisk: machines.ForEach(SlowDown); break;
             case PartialFault.StuckStore: Block(victims, "/store"); break;
             case PartialFault.StuckGateway: Block(victims, "/gateway"); break;
-            case PartialFault.StepDown: Array.ForEach(victims, victim => victim.Inbound.Fitness!.HasSteppedDown = true); break;
+            case PartialFault.StepDown: Array.ForEach(victims, victim => victim.Fitness.HasSteppedDown = true); break;
         }
     }
 

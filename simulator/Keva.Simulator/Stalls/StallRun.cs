@@ -79,7 +79,7 @@ internal sealed class StallRun(SimulatedCluster cluster, StallPlan plan, SeededR
         void Watch(TimeSpan time)
         {
             cluster.World.AdvanceBy(time);
-            var blamed = cluster.Running.FirstOrDefault(process => process.Inbound.Fitness!.Of(process.Id).Handicap > Handicap.OtherZone);
+            var blamed = cluster.Running.FirstOrDefault(process => process.Fitness.Of(process.Id).Handicap > Handicap.OtherZone);
             Require(Terms == before && blamed is null, "no false alarm", $"{plan.Shared}: {Terms - before} elections; blamed: {blamed}");
         }
     }

@@ -1,4 +1,3 @@
-using Keva.Api;
 using Keva.Simulator.Actors;
 using Keva.Simulator.Faults;
 using Keva.Simulator.Losses;
@@ -120,7 +119,7 @@ internal sealed class TransactionRun
     }
 
     private bool Spread() => terminal.Change(nodes.AnyNode, "spread", async services => (await services.Layouts.SpreadAsync(
-        new SpreadRequest { Prefix = SpreadPrefix, Parts = random.Between(2, 4), Together = random.Pick(["", "", "/"]) })).Failure);
+        new() { Prefix = SpreadPrefix, Parts = random.Between(2, 4), Together = random.Pick(["", "", "/"]), Force = true })).Failure);
 
     private void Move() => random.Pick<Func<bool>>(
     [

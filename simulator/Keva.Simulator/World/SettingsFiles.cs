@@ -28,7 +28,7 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
         {
             Identity = machine.Name,
             WorkingDirectory = machine.Name,
-            Backup = machine.Number <= plan.Backups?.Writers ? plan.Backups.Settings : plan.Operations?.Backups,
+            Backup = machine.BackupSettings ?? (machine.Number <= plan.Backups?.Writers ? plan.Backups.Settings : plan.Operations?.Backups),
             Security = plan.Operations is { Losses: > 0 }
                 ? plan.Settings.Security with { FirstTokens = [.. OperationsPlan.FirstTokens] }
                 : plan.Settings.Security,

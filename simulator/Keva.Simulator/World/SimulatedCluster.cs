@@ -241,6 +241,7 @@ internal sealed class SimulatedCluster
                 machine.Durable.Holds(checkpoint.Applied) ? Situation.RestartFromCheckpointAndTail : Situation.CheckpointAheadOfJournal);
         }
 
+        machine.Supervisor?.OnStarting();
         var process = new SimulatedProcess(this, machine, Files.For(machine));
         machine.Process = process;
         processOf[process.Host] = process;

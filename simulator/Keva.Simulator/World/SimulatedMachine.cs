@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using Keva.Node.Backups.Schedule;
 using Keva.Node.Base.Network;
 using Keva.Node.Contracts;
 using Keva.Node.Health;
@@ -52,6 +53,15 @@ internal sealed class SimulatedMachine(int number, DiskPlan plan, SeededRandom r
     public NodeId Node => identity.Current.Node;
 
     public SimulatedProcess? Process { get; set; }
+
+    /// <summary>Null if nothing runs the node as the keva program would.</summary>
+    public ISupervisor? Supervisor { get; set; }
+
+    /// <summary>Null if the machine has no backup directory.</summary>
+    public IBackupVolume? BackupVolume { get; set; }
+
+    /// <summary>Replaces the plan's settings for backups from the next start on; null for the plan's.</summary>
+    public BackupSettings? BackupSettings { get; set; }
 
     /// <summary>The last configuration that the node used; null if it never had one.</summary>
     public ClusterConfiguration? Configuration { get; set; }

@@ -1,26 +1,21 @@
 using Akka.Actor;
+using Akka.Dispatch;
 using Akka.Event;
 using Akka.Hosting;
+using Keva.Journal;
 using Keva.Node.Contracts;
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Contracts.Statistics;
-using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Group;
-using Keva.Node.Group.Feeds;
+using Keva.Node.Health.Fitness;
 using Keva.Node.Hosting;
-using Keva.Node.Hosting.Reconciling;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Journaling;
 using Keva.Node.Membership.Removals;
-using Keva.Node.Membership.Stops;
-using Keva.Node.Membership.Votes;
 using Keva.Node.Memory;
 using Keva.Node.Placement.Moves;
-using Keva.Node.Recovery.Unattended;
 using Keva.Node.Routing;
 using Keva.Node.Services;
-using Keva.Node.Services.Keys;
 using Keva.Node.Services.Operations;
 using Keva.Node.Transport;
 using Keva.Raft;
@@ -39,23 +34,20 @@ using Keva.Store.Commands;
 namespace Keva.Simulator.World;
 
 /// <summary>
-/// One run of a node, from its start to its end. It consists of the product's own actors, and everything outside of them is simulated.
+/// One run of a node, from its start to its end. The product's <see cref="NodeLifecycle"/> starts and stops the node, on simulated ports.
 /// </summary>
 internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
 {
-    private static readonly TimeSpan AnswerGrace = TimeSpan.FromSeconds(1);
+    private static readonly KevaFailure NotListening = new(KevaError.NotReady, "The node refuses the connection.");
 
     private readonly SimulatedCluster cluster;
     private readonly SimulatedCheckpointStore checkpoints;
-    private readonly List<SimulatedCheckpointStore> spaces = [];
+    private readonly SimulatedSpaceCheckpoints spaces;
     private readonly Dictionary<GroupId, SimulatedReplica> replicas = [];
     private readonly Dictionary<GroupId, UncheckedReplica> uncheckedReplicas = [];
     private readonly NodeSettings settings;
     private readonly InlineContext calls;
-    private readonly SpaceReadiness readiness;
-    private readonly IActorRef node;
-    private readonly ChangeFeeds feeds;
-    private readonly IIdentityStore identities;
+    private readonly NodeLifecycle node;
     private readonly ActorRegistry actors;
     private readonly NodeStatistics statistics = new();
     private readonly OldAge? age;
@@ -63,18 +55,14 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
     // When the last message from each node arrived.
     private readonly Dictionary<NodeId, TimeSpan> lastHeardFrom = [];
     private WatchedJournal? journal;
-    private IActorRef? gateway;
-    private NodeServices? services;
-    private SimulatedFront? front;
-    private bool isClosed;
-    private bool hasStoppedActors;
-    private int inFlight;
-    private Action? whenAnswered;
+    private ClientPort? port;
     private ClusterConfiguration? checkedConfiguration;
 
     public SimulatedProcess(SimulatedCluster cluster, SimulatedMachine machine, NodeSettings settings)
     {
-        (this.cluster, this.settings, calls) = (cluster, settings, new InlineContext(cluster.World));
+        this.cluster = cluster;
+        this.settings = settings;
+        calls = new InlineContext(cluster.World);
         Machine = machine;
         Incarnation = ++machine.Incarnations;
         Id = machine.Identity.Current.Node;
@@ -84,68 +72,16 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
         Host = cluster.World.AddHost($"{machine.Name}.{Incarnation}", atBoot: age is not null);
         StartedAt = RunningSince = cluster.World.Now;
         checkpoints = new SimulatedCheckpointStore(machine.Checkpoint, cluster.After, cluster.Random.ForkRandom());
+        spaces = new SimulatedSpaceCheckpoints(cluster, machine);
+        Memory = new NodeMemory(cluster.BudgetsOf(machine));
         Network = new SimulatedPeerNetwork(cluster.Network, this);
-        Inbound = new InboundPeers(cluster.Logger, Host.TimeProvider);
-        Views = new ClusterViewHolder(InitialView(settings));
-        Spaces = new SpaceDirectory { Revisions = new RevisionClock(ClockOfRevisions()) };
-        readiness = new SpaceReadiness(Spaces, Host.TimeProvider)
-        {
-            IsSuccessor = settings.Membership.LeaveOnStop && !machine.Identity.Current.IsFormed,
-        };
         Gossip = new SimulatedGossip(cluster.Network, this);
-        var ports = new NodePorts(
-            new JournalPlugin("the journal", KevaJournalActor.PropsOver(events => journal = new WatchedJournal(
-                machine.Journal,
-                events,
-                group => cluster.ChecksRules ? machine.DurableOf(group) : null,
-                cluster.After,
-                cluster.Random.ForkRandom(),
-                () => cluster.World.Now,
-                incident => cluster.OnJournal(this, incident))
-            {
-                OnWrite = write => ReplicaOf(write.Group)?.OnJournalWrite(write),
-            }))
-            {
-                BusyFor = () => journal?.Statistics.BusyFor ?? TimeSpan.Zero,
-                Statistics = () => journal?.Statistics ?? default,
-            },
-            checkpoints,
-            Network,
-            Gossip,
-            Gossip,
-            identities = machine.Identity.Open(cluster.After, IdentityProblem, () => IsEnded),
-            Host.TimeProvider,
-            cluster.Random.ForkRandom(),
-            cluster.Logger,
-            this,
-            statistics)
-        {
-            // The version is a part of messages. The real version would make a seed run differently after each commit.
-            Version = "0.0.0+simulated",
-            BootClock = Host.BootClock,
-            SpaceCheckpoints = OpenSpace,
-            HasSpaceCheckpoint = Machine.HasCheckpointOf,
-            SaveFile = SaveFile,
-            FindBackups = completed => completed(machine.HasBackupsWithKeys ? $"{machine.Name} has backups with keys" : null),
-            History = machine.OpenHistoryFiles(),
-            ActorCluster = Actors = cluster.Plan.Actors == ActorsPlan.None
-                ? null
-                : new SimulatedActorCluster(cluster, this, cluster.ActorRandom.Fork()),
-        };
+        Actors = cluster.Plan.Actors == ActorsPlan.None ? null : new SimulatedActorCluster(cluster, this, cluster.ActorRandom.Fork());
+        node = new NodeLifecycle(settings, CreatePorts());
         var system = Host.StartSystem("keva");
         system.EventStream.Subscribe(new ReplyRef(OnUnhandled), typeof(UnhandledMessage));
         actors = ActorRegistry.For(system);
-        var setup = new NodeActorSetup(settings, ports, Inbound, Views, (_, cause) => cluster.OnNodeFailed(this, cause))
-        {
-            Spaces = Spaces,
-            Memory = Memory = new NodeMemory(cluster.BudgetsOf(machine)),
-        };
-        feeds = setup.Feeds;
-        node = system.ActorOf(ActorProps.Create(() => new NodeActor(setup)), "node");
-        if (cluster.ServesHttp)
-        {
-            node.Tell(new Identify(messageId: null), new ReplyRef(_ => Host.Post(() => front = new(cluster, this, settings, Services))));
-        }
+        Run(() => node.StartAsync(new ActorSystemPort(system, "node", Actors), CancellationToken.None));
     }
 
     public SimulatedMachine Machine { get; }
@@ -164,28 +100,31 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
 
     public SimulatedGossip Gossip { get; }
 
-    public InboundPeers Inbound { get; }
+    public InboundPeers Inbound => node.State.Inbound;
+
+    public NodeFitness Fitness => node.State.Fitness;
 
     /// <summary>The node's view of the Akka cluster; null if there is none.</summary>
     public SimulatedActorCluster? Actors { get; }
 
-    public ClusterViewHolder Views { get; }
+    public ClusterViewHolder Views => node.State.Views;
 
     /// <summary>What <c>/health/ready</c> says.</summary>
-    public bool IsReady => readiness.AddTo(Views.Current).IsReady;
+    public bool IsReady => node.State.Readiness.AddTo(Views.Current).IsReady;
 
     /// <summary>The spaces that the node knows.</summary>
-    public SpaceDirectory Spaces { get; }
+    public SpaceDirectory Spaces => node.State.Spaces;
 
     /// <summary>
     /// The actor that receives the requests of clients. Null for a moment after the start, and when the node accepts no more requests.
     /// </summary>
-    public IActorRef? Gateway => isClosed ? null : gateway ??= Find<HttpGatewayActor>();
+    public IActorRef? Gateway => port is { IsOpen: true } ? Spaces.MainGateway : null;
 
     /// <summary>Null while the node takes no HTTP connections.</summary>
-    public SimulatedFront? Front => isClosed ? null : front;
+    public SimulatedFront? Front => port?.Http;
 
-    private NodeServices Services => services ??= OpenServices() with { NewId = () => (ulong)cluster.FeatureRandom.NextId() };
+    /// <summary>Null for a moment after the start.</summary>
+    public NodeParts? Parts => node.Parts;
 
     public RaftDriver? Driver { get; private set; }
 
@@ -223,9 +162,6 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
 
     /// <summary>Whether the node was asked to leave and has not answered yet.</summary>
     public bool IsLeaving { get; set; }
-
-    /// <summary>Whether the node has left at an operator's request.</summary>
-    public bool HasLeft { get; set; }
 
     public TimeSpan StartedAt { get; }
 
@@ -273,14 +209,12 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
             return;
         }
 
-        IsEnded = true;
-        Host.Abort();
-        journal?.Crash();
-        checkpoints.Crash();
-        spaces.ForEach(space => space.Crash());
-        Network.OnProcessEnded();
-        Gossip.OnProcessEnded();
-        Machine.Process = null;
+        End(() =>
+        {
+            journal?.Crash();
+            checkpoints.Crash();
+            spaces.Crash();
+        });
     }
 
     /// <summary>Sends a message to one of the node's actors, if the actor exists.</summary>
@@ -288,8 +222,13 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
         where T : ActorBase => Find<T>()?.Tell(message, new ReplyRef(onReply));
 
     /// <summary>Gives the node an operator's request to remove a member, as the HTTP interface does.</summary>
-    public void Remove(RemoveMember request, Action<RemovalEnded> onEnded) =>
-        node.Tell(request, new ReplyRef(reply => onEnded((RemovalEnded)reply)));
+    public void Remove(RemoveMember request, Action<RemovalEnded> onEnded)
+    {
+        if (!TryOperate(operations => operations.Members.RemoveAsync(request), onEnded))
+        {
+            cluster.After(TimeSpan.Zero, () => onEnded(new RemovalEnded(NotListening)));
+        }
+    }
 
     /// <summary>Ends a pause of the process.</summary>
     public void Resume()
@@ -307,7 +246,7 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
         }
 
         OnRequestBegun();
-        calls.Run(() => call(Services), answer =>
+        calls.Run(() => call(Parts!.Services), answer =>
         {
             onAnswer(answer);
             OnRequestEnded();
@@ -317,44 +256,9 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
 
     public IReadOnlyList<string> ForeignSeeds => statistics.Gossip.ForeignSeeds.SeedsAt(Host.TimeProvider.GetElapsedTime(0));
 
-    /// <summary>Runs the node's reconciler, as <see cref="KevaNode"/> does.</summary>
-    public Reconciler StartReconciler(Func<byte[]> readDesiredState, BackupSurvey backups, Action<RecoveryStep> restart)
-    {
-        var reconciler = new Reconciler(
-            new ReconcilerSetup(Services.Operations, actors, identities, statistics.Gossip.ForeignSeeds, Host.TimeProvider, cluster.Logger)
-            {
-                Membership = settings.Membership,
-                Security = settings.Security,
-                ReadDesiredState = readDesiredState,
-                SurveyBackups = wanted => backups.RunAsync(wanted, CancellationToken.None),
-                BuildBackup = lost => backups.BuildIntoAsync(lost, new MemoryStream(), CancellationToken.None),
-                Restart = restart,
-            });
-        new ProcessContext(this).Post(_ => _ = RunAsync(), state: null);
-        return reconciler;
+    public void OnRequestBegun() => port!.OnRequestBegun();
 
-        async Task RunAsync()
-        {
-            try
-            {
-                await reconciler.RunAsync(CancellationToken.None);
-            }
-            catch (Exception exception)
-            {
-                cluster.OnNodeFailed(this, exception);
-            }
-        }
-    }
-
-    public void OnRequestBegun() => inFlight++;
-
-    public void OnRequestEnded()
-    {
-        if (--inFlight == 0)
-        {
-            whenAnswered?.Invoke();
-        }
-    }
+    public void OnRequestEnded() => port!.OnRequestEnded();
 
     public bool TryCall<T>(Func<IKeyStore, Task<T>> call, Action<T> onAnswer) => TryUse(all => call(all.Keys), onAnswer);
 
@@ -370,7 +274,7 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
         },
         onAnswer);
 
-    /// <summary>Gives the node an operator's request to move keys. No node has seen a use of the keys that speaks against it.</summary>
+    /// <summary>Gives the node an operator's request to move keys.</summary>
     public void TryChangeLayout(Func<LayoutOperations, Task<KevaFailure?>> request, Action<KevaFailure?> onAnswer) =>
         TryOperate(operations => request(operations.Layouts), onAnswer);
 
@@ -390,46 +294,21 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
         target?.Tell(request, new ReplyRef(onAnswer));
     }
 
-    /// <summary>
-    /// Stops the node in order, like <see cref="KevaNode"/>. Calls <paramref name="stopped"/> when the process has ended.
-    /// </summary>
+    /// <summary>Sends SIGTERM. Calls <paramref name="stopped"/> when the process has ended in order.</summary>
     public void Stop(Action stopped)
     {
         IsStopping = true;
-        if (!settings.Membership.LeaveOnStop || HasLeft || Gateway is null)
-        {
-            HandOver(stopped);
-            return;
-        }
+        var isUndisturbed = cluster.IsHealed;
 
-        var timeLimit = Departure.TimeLimitFor(settings.Actors);
-        var departure = Services.Operations.Departure;
-        calls.Run(LeaveAsync, outcome =>
+        // A paused process gets the signal when it continues.
+        Host.Run(new ActionRunnable(() => Run(async () =>
         {
-            cluster.Log($"{this} tried to leave: {outcome}");
-            HandOver(stopped);
-        });
-
-        async Task<string> LeaveAsync()
-        {
-            try
-            {
-                return await departure.RunAsync(VoteSuccession.MinVoters, timeLimit).WaitAsync(timeLimit, Host.TimeProvider) ?? "done";
-            }
-            catch (TimeoutException)
-            {
-                return "no time was left";
-            }
-        }
+            var isComplete = await node.StopAsync(mustLeave: false, CancellationToken.None);
+            cluster.Guard(() => Rule.Require(isComplete || !isUndisturbed, "a stop without faults needs no timeout", $"{this}"));
+            await node.DisposeAsync();
+            cluster.After(TimeSpan.Zero, () => Exit(stopped));
+        })));
     }
-
-    private void HandOver(Action stopped) => node.Tell(PrepareToStop.Instance, new ReplyRef(_ => cluster.After(TimeSpan.Zero, () =>
-    {
-        isClosed = true;
-        front?.Close();
-        whenAnswered = () => cluster.After(TimeSpan.Zero, () => StopActors(stopped));
-        cluster.After(inFlight == 0 ? TimeSpan.Zero : AnswerGrace, () => StopActors(stopped));
-    })));
 
     // Akka also counts a message as unhandled if its handler is an expression with the value false.
     private void OnUnhandled(object report)
@@ -437,33 +316,6 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
         var unhandled = (UnhandledMessage)report;
         cluster.Guard(() => throw new BrokenRuleException(
             "actors handle every message", $"{unhandled.Recipient.Path} of {this} has ignored {unhandled.Message.GetType().Name}"));
-    }
-
-    private void StopActors(Action stopped)
-    {
-        if (hasStoppedActors || IsEnded)
-        {
-            return;
-        }
-
-        hasStoppedActors = true;
-        node.Tell(StopNode.Instance, new ReplyRef(_ => cluster.After(TimeSpan.Zero, () =>
-        {
-            if (IsEnded)
-            {
-                return;
-            }
-
-            IsEnded = true;
-            Host.Abort();
-            journal?.Dispose();
-            checkpoints.Dispose();
-            spaces.ForEach(space => space.Dispose());
-            Network.OnProcessEnded();
-            Gossip.OnProcessEnded();
-            Machine.Process = null;
-            stopped();
-        })));
     }
 
     public void OnConsensusStarted(RaftDriver driver)
@@ -475,7 +327,7 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
         if (age is not null)
         {
             // The consensus actor is still in its constructor.
-            cluster.After(TimeSpan.Zero, () => age.PassYears(Host, OldCounters.ActorsOf(node)));
+            cluster.After(TimeSpan.Zero, () => age.PassYears(Host, OldCounters.ActorsOf(Parts!.Root)));
         }
     }
 
@@ -510,6 +362,114 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
 
     public override string ToString() => Host.Name;
 
+    private NodePorts CreatePorts() => new()
+    {
+        Clock = Host.TimeProvider,
+        BootClock = Host.BootClock,
+        RevisionClock = ClockOfRevisions(),
+
+        // Only the actors' own timeouts apply. This one would hide a request that an actor has forgotten.
+        AnswerTimeout = Timeout.InfiniteTimeSpan,
+        Random = cluster.Random.ForkRandom(),
+        NewId = () => (ulong)cluster.FeatureRandom.NextId(),
+        Journal = new JournalPlugin("the journal", KevaJournalActor.PropsOver(OpenJournal))
+        {
+            BusyFor = () => journal?.Statistics.BusyFor ?? TimeSpan.Zero,
+            Statistics = () => journal?.Statistics ?? default,
+        },
+        Checkpoints = checkpoints,
+        SpaceCheckpoints = spaces,
+        Identities = Machine.Identity.Open(cluster.After, IdentityProblem, () => IsEnded),
+        History = Machine.OpenHistoryFiles(),
+        SaveFile = SaveFile,
+        LastWriteBeforeStart = null,
+        Backups = new SimulatedBackupStorage(this),
+        ReadDesiredState = () => Machine.Supervisor!.ReadDesiredState(),
+        Memory = Memory,
+        Network = Network,
+        Links = Network,
+        Gossip = Gossip,
+        GossipKeys = Gossip,
+        Admission = null,
+        CreateFront = CreateFront,
+
+        // The version is a part of messages. The real version would make a seed run differently after each commit.
+        Version = "0.0.0+simulated",
+        Logger = cluster.Logger,
+        AccessLogger = cluster.Logger,
+        Statistics = statistics,
+        Observer = this,
+        OnLeft = () => cluster.Stop(Machine),
+        OnFailure = (_, cause) => cluster.OnNodeFailed(this, cause),
+        Restart = Machine.Supervisor is { } supervisor ? step => supervisor.Restart(this, step) : null,
+    };
+
+    private WatchedJournal OpenJournal(IJournalEvents events)
+    {
+        journal = new WatchedJournal(
+            Machine.Journal,
+            events,
+            group => cluster.ChecksRules ? Machine.DurableOf(group) : null,
+            cluster.After,
+            cluster.Random.ForkRandom(),
+            () => cluster.World.Now,
+            incident => cluster.OnJournal(this, incident))
+        {
+            OnWrite = write => ReplicaOf(write.Group)?.OnJournalWrite(write),
+        };
+        return journal;
+    }
+
+    private ClientPort CreateFront(NodeParts parts)
+    {
+        port = new ClientPort(cluster, cluster.ServesHttp ? new SimulatedFront(cluster, this, settings, parts.Services) : null);
+        return port;
+    }
+
+    /// <summary>Runs code of the node that awaits. An exception is a failure of the node.</summary>
+    private void Run(Func<Task> work)
+    {
+        new ProcessContext(this).Post(state => _ = GuardAsync(), state: null);
+
+        async Task GuardAsync()
+        {
+            try
+            {
+                await work();
+            }
+            catch (Exception exception)
+            {
+                cluster.OnNodeFailed(this, exception);
+            }
+        }
+    }
+
+    private void Exit(Action stopped)
+    {
+        if (IsEnded)
+        {
+            return;
+        }
+
+        End(() =>
+        {
+            journal?.Dispose();
+            checkpoints.Dispose();
+            spaces.Dispose();
+        });
+        stopped();
+    }
+
+    private void End(Action closeFiles)
+    {
+        IsEnded = true;
+        Host.Abort();
+        closeFiles();
+        Network.OnProcessEnded();
+        Gossip.OnProcessEnded();
+        Machine.Process = null;
+    }
+
     private TimeProvider ClockOfRevisions()
     {
         var random = new SeededRandom(cluster.Seed ^ (Machine.Number << 20) ^ (Incarnation << 24));
@@ -519,35 +479,6 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
         }
 
         return cluster.Plan.HasErraticCounters ? new ErraticClock(Host.TimeProvider, random) : Host.TimeProvider;
-    }
-
-    private NodeServices OpenServices() => new ServiceLayer(new ServiceSetup
-    {
-        NodeActor = node,
-        Actors = actors,
-        Views = Views,
-        Spaces = Spaces,
-        Feeds = feeds,
-        Readiness = readiness,
-        Checkpoints = checkpoints,
-        Statistics = statistics,
-        Backlog = new WatchBacklog(long.MaxValue),
-        Memory = Memory,
-        Rules = new RequestRules(settings.Store.MaxKeyBytes, settings.Store.MaxValueBytes),
-        RequestTimeout = settings.Http.RequestTimeout,
-        LeaderWait = settings.Http.LeaderWait,
-
-        // Only the actors' own timeouts apply. This one would hide a request that an actor has forgotten.
-        AnswerTimeout = Timeout.InfiniteTimeSpan,
-        Clock = Host.TimeProvider,
-        FindUses = () => Task.FromResult(new ClusterKeyUsage([], 0, [], ServesEtcd: false)),
-    }).Services;
-
-    private SimulatedCheckpointStore OpenSpace(GroupId group)
-    {
-        var opened = new SimulatedCheckpointStore(Machine.CheckpointOf(group), cluster.After, cluster.Random.ForkRandom());
-        spaces.Add(opened);
-        return opened;
     }
 
     private void SaveFile(string name, Action<Stream> write, Action<string?> completed)
@@ -565,9 +496,6 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
         WasIdentityRefused |= Machine.Journal.IsFull;
         return Machine.Journal.IsFull ? "the disk is full" : null;
     }
-
-    private ClusterView InitialView(NodeSettings settings) =>
-        new(settings.ClusterName, null, Id, Machine.Name, NodeId.None, Term.Zero, 0, 0, IsReady: false, "loading", IsStopping: false, []);
 
     private IActorRef? Find<T>()
         where T : ActorBase => actors.TryGet<T>(out var actor) ? actor : null;

@@ -65,12 +65,10 @@ internal static class NodeProcess
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
         using var quit = PosixSignalRegistration.Create(PosixSignal.SIGQUIT, OnSignal);
-        using var host = CreateHost(settings);
+        var program = new ProgramPorts(HeapControl.CollectInBackground, setup => new EtcdServer(setup), restart.SetResult);
+        using var host = CreateHost(settings, program);
         var logger = host.Services.GetRequiredService<KevaNode>().Logger;
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnHangUp);
-        host.Services.GetRequiredService<KevaNode>().CollectGarbage = HeapControl.CollectInBackground;
-        host.Services.GetRequiredService<KevaNode>().CreateEtcdFront = setup => new EtcdServer(setup);
-        host.Services.GetRequiredService<KevaNode>().Restart = restart.SetResult;
         try
         {
             await host.StartAsync(stop.Token);
@@ -172,7 +170,7 @@ internal static class NodeProcess
         thread.Start();
     }
 
-    private static IHost CreateHost(NodeSettings settings)
+    private static IHost CreateHost(NodeSettings settings, ProgramPorts program)
     {
         // Use a builder without the host's defaults, because a node needs neither the host's configuration sources nor its signal handling.
         // A node reads only its own settings, and this class handles signals.
@@ -181,6 +179,7 @@ internal static class NodeProcess
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = Timeout.InfiniteTimeSpan);
         NodeLogging.AddLoggers(builder.Logging, settings);
         builder.Services.AddSingleton(settings);
+        builder.Services.AddSingleton(program);
         builder.Services.AddKeva(new StartOptions());
         return builder.Build();
     }

@@ -8,7 +8,6 @@ using Keva.Node.Backups.Moments;
 using Keva.Node.Backups.Schedule;
 using Keva.Node.Contracts;
 using Keva.Node.Hosting;
-using Keva.Node.Hosting.Reconciling;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Recovery.Offline;
 using Keva.Node.Recovery.Unattended;
@@ -27,7 +26,7 @@ internal sealed class RecoveryDirectory(NodeSettings settings) : IRecoveryDirect
 
     private string StepFile => Path.Combine(path, StepName);
 
-    private string ScratchFile => Path.Combine(path, ReconcilerHost.ScratchName);
+    private string ScratchFile => Path.Combine(path, BackupsOnDisk.ScratchName);
 
     /// <summary>Returns false if the node must not start.</summary>
     /// <param name="step">Null to look for an unfinished step.</param>
@@ -59,7 +58,7 @@ internal sealed class RecoveryDirectory(NodeSettings settings) : IRecoveryDirect
 
     public IStoppedDirectory Open() => StoppedDirectory.Open(path);
 
-    public Stream CreateScratchFile() => ReconcilerHost.CreateScratchFile(path);
+    public Stream CreateScratchFile() => BackupsOnDisk.CreateScratchFile(path);
 
     public Task KeepBackupAsync(StoppedNode node) => SurvivorSteps.BackUpAsync(node);
 
@@ -117,7 +116,7 @@ internal sealed class RecoveryDirectory(NodeSettings settings) : IRecoveryDirect
 
     private async Task TakeAsync(RecoveryStep step)
     {
-        var backups = ReconcilerHost.OpenBackups(settings, long.MaxValue);
+        var backups = new BackupSurvey(BackupsOnDisk.DisksOf(settings), long.MaxValue);
         var run = new RecoveryRun(this, backups, settings.Identity, RandomId.Next, TimeProvider.System);
         try
         {

@@ -56,16 +56,16 @@ internal sealed class ClusterViewHolder(ClusterView initial)
     }
 
     /// <summary>Each view that is published from now on gets this <see cref="ClusterView.SpaceEvaluator"/>.</summary>
-    internal Func<ClusterView, IReadOnlyList<SpaceHealth>>? SpaceEvaluator { get; set; }
+    internal Func<ClusterView, IReadOnlyList<SpaceHealth>>? SpaceEvaluator { get; init; }
 
     /// <summary>A stuck gateway publishes no views, so its last view would keep saying that the node is ready.</summary>
-    internal Func<bool> IsStuck { get; set; } = static () => false;
+    internal Func<bool> IsStuck { get; init; } = static () => false;
 
     /// <inheritdoc cref="ClusterView.IsLeaving"/>
-    internal Func<NodeId, bool> IsLeaving { get; set; } = static _ => false;
+    internal Func<NodeId, bool> IsLeaving { get; init; } = static _ => false;
 
     /// <inheritdoc cref="ClusterView.HasUnusableCertificate"/>
-    internal Func<bool> HasUnusableCertificate { get; set; } = static () => false;
+    internal Func<bool> HasUnusableCertificate { get; init; } = static () => false;
 
     /// <inheritdoc cref="ClusterView.Detours"/>
     internal Func<IReadOnlyList<Detour>> Detours { get; init; } = static () => [];

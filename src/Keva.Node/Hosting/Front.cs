@@ -10,17 +10,17 @@ using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Hosting;
 
-/// <summary>The server of another protocol. The node starts and stops it together with its HTTP server.</summary>
+/// <summary>A way for clients into a node. <see cref="NodeLifecycle"/> starts and stops it.</summary>
 internal interface IFront : IAsyncDisposable
 {
     /// <exception cref="IOException">The port cannot be used.</exception>
     Task StartAsync(CancellationToken cancellation);
 
-    /// <summary>Ends all streams. Other requests may finish until the cancellation.</summary>
+    /// <summary>Refuses new connections, and ends all streams. Other requests may finish until the cancellation.</summary>
     Task StopAsync(CancellationToken cancellation);
 }
 
-/// <summary>What a node gives to an <see cref="IFront"/>. Its services have all rights.</summary>
+/// <summary>What a node gives to the server of etcd's protocol. Its services have all rights.</summary>
 /// <param name="Http">The limits and the certificate of the HTTP server.</param>
 /// <param name="Connections">The limit on connections, which all ports of the node share.</param>
 /// <param name="RequestBytes">The limit on the requests in memory, which all ports of the node share.</param>

@@ -1,72 +1,114 @@
+using Akka.Actor;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Base;
 using Keva.Node.Contracts;
 using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gossip;
 using Keva.Node.Journaling;
+using Keva.Node.Memory;
+using Keva.Node.Recovery.Unattended;
+using Keva.Node.Security.Admission;
 using Keva.Node.Transport;
-using Keva.Raft;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Hosting;
 
-/// <summary>Everything in the outside world that a node uses. The simulator replaces each of these parts.</summary>
-/// <param name="Journal">Stores the log.</param>
-/// <param name="Checkpoints">Stores the checkpoint.</param>
-/// <param name="Network">Connects the node to the other nodes.</param>
-/// <param name="Gossip">Exchanges gossip with other nodes, and with Serf agents.</param>
-/// <param name="GossipKeys">The keys that encrypt gossip.</param>
-/// <param name="Identities">Stores the node's identity.</param>
-/// <param name="Clock">The monotonic time, and the time of day.</param>
-/// <param name="Random">
-/// The source of all random choices of the node. It is used to seed the actors' own random generators, and only one actor uses it at a
-/// time.
-/// </param>
-/// <param name="Logger">Receives the node's log lines.</param>
-/// <param name="Observer">Inspects the state of the node, for example in the simulator; may be null.</param>
-/// <param name="Statistics">Receives the statistics of the actors; may be null.</param>
-internal sealed record NodePorts(
-    JournalPlugin Journal,
-    ICheckpointStore Checkpoints,
-    IPeerNetwork Network,
-    IGossipNetwork Gossip,
-    IGossipKeys GossipKeys,
-    IIdentityStore Identities,
-    TimeProvider Clock,
-    Random Random,
-    ILogger Logger,
-    INodeObserver? Observer = null,
-    NodeStatistics? Statistics = null)
+/// <summary>
+/// Everything outside a node that the node uses. <see cref="KevaNode"/> supplies a real machine, and the simulator a simulated one.
+/// </summary>
+internal sealed record NodePorts
 {
-    /// <summary>The Akka cluster; null if the node does not take part in it.</summary>
-    public IActorCluster? ActorCluster { get; init; }
+    // Time
 
-    /// <summary>The version that the node reports to other nodes.</summary>
-    public string Version { get; init; } = NodeVersion.Text;
-
-    /// <summary>Opens the checkpoint store of a space, by the number of its Raft group.</summary>
-    public required Func<GroupId, ICheckpointStore> SpaceCheckpoints { get; init; }
-
-    /// <summary>Whether a checkpoint of the given space exists on disk, even one from before the node's last restart.</summary>
-    public required Func<GroupId, bool> HasSpaceCheckpoint { get; init; }
-
-    /// <summary>When the journal was last written before this process started; null if that is not known.</summary>
-    internal DateTimeOffset? LastWriteBeforeStart { get; init; }
+    /// <summary>The monotonic time, the time of day, and all timers.</summary>
+    public required TimeProvider Clock { get; init; }
 
     /// <summary>Like <see cref="Clock"/>, but its timestamps also count the time in which the machine sleeps.</summary>
-    internal TimeProvider BootClock { get; init; } = BootClockFor(Clock);
+    public required TimeProvider BootClock { get; init; }
 
-    internal HistoryFiles History { get; init; } = HistoryFiles.None;
+    /// <summary>The monotonic time by which revisions advance.</summary>
+    public required TimeProvider RevisionClock { get; init; }
 
-    /// <summary>
-    /// Looks for backups with keys, without blocking. Calls back with a clause that says where they are, or with null if there are none.
-    /// </summary>
-    internal Action<Action<string?>> FindBackups { get; init; } = static completed => completed(null);
+    /// <summary>How long a request waits for a gateway that does not answer.</summary>
+    public required TimeSpan AnswerTimeout { get; init; }
 
-    internal SaveFile SaveFile { get; init; } = static (_, _, completed) => completed("the node has no working directory");
+    // Chance
 
-    /// <summary>Closes and deletes the checkpoint store of a space that no longer exists.</summary>
-    public Action<GroupId> DeleteSpaceCheckpoints { get; init; } = static _ => { };
+    /// <summary>Seeds the actors' own random generators. Only one actor uses it at a time.</summary>
+    public required Random Random { get; init; }
 
-    internal static TimeProvider BootClockFor(TimeProvider clock) => SuspendAwareClock.InPlaceOf(clock);
+    /// <summary>Generates an id that is hard to guess. Any thread may call this.</summary>
+    public required Func<UInt128> NewId { get; init; }
+
+    // Disk and memory
+
+    public required JournalPlugin Journal { get; init; }
+
+    /// <summary>The checkpoint of group 0.</summary>
+    public required ICheckpointStore Checkpoints { get; init; }
+
+    public required ISpaceCheckpoints SpaceCheckpoints { get; init; }
+
+    public required IIdentityStore Identities { get; init; }
+
+    public required HistoryFiles History { get; init; }
+
+    public required SaveFile SaveFile { get; init; }
+
+    /// <summary>When the journal was last written before this process started; null if that is not known.</summary>
+    public required DateTimeOffset? LastWriteBeforeStart { get; init; }
+
+    public required IBackupStorage Backups { get; init; }
+
+    /// <summary>Reads the file that <c>membership.desired-state</c> names.</summary>
+    public required Func<byte[]> ReadDesiredState { get; init; }
+
+    public required NodeMemory Memory { get; init; }
+
+    // Network
+
+    public required IPeerNetwork Network { get; init; }
+
+    public required IPeerLinks Links { get; init; }
+
+    /// <summary>Exchanges gossip with other nodes, and with Serf agents.</summary>
+    public required IGossipNetwork Gossip { get; init; }
+
+    public required IGossipKeys GossipKeys { get; init; }
+
+    /// <summary>Null if the network has no addresses, as in the simulator.</summary>
+    public required AddressAdmission? Admission { get; init; }
+
+    // Clients, and those who watch the node
+
+    /// <summary>Creates the servers through which clients reach the node. The node starts, stops and disposes of them.</summary>
+    public required Func<NodeParts, IFront> CreateFront { get; init; }
+
+    /// <summary>The version that the node reports to other nodes.</summary>
+    public required string Version { get; init; }
+
+    public required ILogger Logger { get; init; }
+
+    /// <summary>Gets the lines that say who has deleted a prefix or a range.</summary>
+    public required ILogger AccessLogger { get; init; }
+
+    public required NodeStatistics Statistics { get; init; }
+
+    /// <summary>Inspects the state of the node; null outside the simulator.</summary>
+    public required INodeObserver? Observer { get; init; }
+
+    // The process
+
+    /// <summary>The node has left its cluster, and asks to be stopped.</summary>
+    public required Action OnLeft { get; init; }
+
+    /// <summary>An actor has failed, and the node must end at once. Called on any thread.</summary>
+    public required Action<IActorRef, Exception> OnFailure { get; init; }
+
+    /// <summary>Stops the node, takes the step, and starts the node again. Null if the node's host cannot do that.</summary>
+    public required Action<RecoveryStep>? Restart { get; init; }
 }
+
+/// <summary>The actor system in which a node runs.</summary>
+/// <param name="RootName">The name of the parent of the node's actors.</param>
+/// <param name="Cluster">The Akka cluster; null if the node does not take part in it.</param>
+internal sealed record ActorSystemPort(ActorSystem System, string RootName, IActorCluster? Cluster);

@@ -1,34 +1,35 @@
-using System.Collections.Concurrent;
+using System.Buffers.Binary;
 using System.Security.Cryptography;
+using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
 using Keva.Journal.Storage;
-using Keva.Node.Contracts;
-using Keva.Node.Gateway;
+using Keva.Node.Base;
+using Keva.Node.Configuration.Layers;
 using Keva.Node.Gossip;
 using Keva.Node.Gossip.Sockets;
-using Keva.Node.Hosting.Reconciling;
+using Keva.Node.Health;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Membership.Joining;
+using Keva.Node.Memory;
 using Keva.Node.Recovery.Offline;
-using Keva.Node.Routing;
+using Keva.Node.Recovery.Unattended;
 using Keva.Node.Security;
 using Keva.Node.Security.Admission;
+using Keva.Node.Services;
 using Keva.Node.Telemetry;
 using Keva.Node.Telemetry.Warnings;
 using Keva.Node.Transport;
-using Keva.Raft;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Hosting;
 
 /// <summary>
-/// The resources of a node's actors: the working directory, the sockets for other nodes, and the telemetry. The telemetry is attached to
-/// the calls between the actors and these resources, and is not built into the actors. So the simulator can run the same actors without
-/// telemetry.
+/// The files, the sockets and the telemetry of a node on a real machine. The telemetry is attached to the calls between the actors and
+/// these resources, and is not built into the actors. So the simulator can run the same actors without telemetry.
 /// </summary>
-internal sealed class NodeResources : IAsyncDisposable
+internal sealed class NodeResources : IPeerLinks, IAsyncDisposable
 {
     private readonly NodeSettings settings;
     private readonly WorkingDirectory directory;
@@ -36,95 +37,131 @@ internal sealed class NodeResources : IAsyncDisposable
     private readonly RemotePeerNetwork network;
     private readonly NodeFoundation foundation;
     private readonly ICheckpointStore checkpoints;
-    private readonly ConcurrentDictionary<GroupId, ICheckpointStore> spaceCheckpoints = new();
+    private readonly SpaceCheckpointsOnDisk spaceCheckpoints;
+    private readonly ILogger logger;
 
     private NodeResources(NodeFoundation foundation, ICheckpointStore stored, ILogger logger)
     {
         this.foundation = foundation;
+        this.logger = logger;
         settings = foundation.Settings;
         directory = foundation.Directory;
         network = foundation.Network;
         gossipNetwork = new SocketGossipNetwork { Admission = foundation.Admission };
         network.AdoptGossip = gossipNetwork.TryAdopt;
-        Inbound = new InboundPeers(logger, TimeProvider.System) { OnMembers = network.SetMembers, Admission = Admission };
-        foundation.Admission.OnCallerRefused = Inbound.OnStranger;
-        Views = new ClusterViewHolder(InitialView()) { Detours = () => network.Traffic.DetoursOf(settings.Identity) };
-        Telemetry = new NodeTelemetry(
-            TelemetrySetupFactory.Create(settings), directory, Views, network.Traffic, Inbound, TimeProvider.System, logger);
+        Telemetry = new NodeTelemetry(TelemetrySetupFactory.Create(settings), directory, TimeProvider.System, logger);
         network.Resolver.FindByGossip = (host, port) => MemberTags.FindAddress(Telemetry.Statistics.Gossip.Pool, host, port);
         checkpoints = Telemetry.Instrument(stored);
-        Ports = new NodePorts(
-            foundation.Journal.Open(directory, Telemetry),
-            checkpoints,
-            Telemetry.Instrument(network),
-            gossipNetwork,
-            foundation.GossipKeys,
-            new IdentityFile(directory),
-            TimeProvider.System,
-            new Random(RandomNumberGenerator.GetInt32(int.MaxValue)),
-            logger,
-            Statistics: Telemetry.Statistics)
-        {
-            SpaceCheckpoints = OpenSpaceCheckpoints,
-            HasSpaceCheckpoint = space => File.Exists(directory.CheckpointPathOf(space)),
-            DeleteSpaceCheckpoints = DeleteSpaceCheckpoints,
-            SaveFile = SaveFile,
-            FindBackups = completed => _ = ReconcilerHost.FindFormerBackupsAsync(settings, completed),
-            History = new HistoryFilesOnDisk(directory.DirectoryPath).Open(),
-            LastWriteBeforeStart = directory.LastWrite,
-        };
+        spaceCheckpoints = new SpaceCheckpointsOnDisk(directory, Telemetry);
     }
 
+    /// <inheritdoc cref="NodePorts.BootClock"/>
+    public static TimeProvider BootClock => SuspendAwareClock.InPlaceOf(TimeProvider.System);
+
     public NodeTelemetry Telemetry { get; }
-
-    /// <summary>The cluster as this node sees it. Can be read from any thread.</summary>
-    public ClusterViewHolder Views { get; }
-
-    /// <summary>The spaces of the cluster, and their replicas on this node.</summary>
-    public SpaceDirectory Spaces { get; } = new();
-
-    /// <summary>Receives the connections of other nodes.</summary>
-    public InboundPeers Inbound { get; }
-
-    public NodePorts Ports { get; }
 
     public AddressAdmission Admission => foundation.Admission.Addresses;
 
     /// <summary>The node's certificate; null without TLS.</summary>
     public CertificateStore? Certificates => foundation.Certificates;
 
-    /// <summary>Opens the resources that <paramref name="foundation"/> does not contain, and binds the port for other nodes.</summary>
+    /// <summary>Null until <see cref="ListenAsync"/>.</summary>
+    public SecurityMonitor? Security { get; private set; }
+
+    public PeerTraffic Traffic => network.Traffic;
+
+    IReadOnlyList<Detour> IPeerLinks.Detours => network.Traffic.DetoursOf(settings.Identity);
+
+    bool IPeerLinks.HasUnusableCertificate => Certificates is { IsUsable: false };
+
+    /// <summary>Opens the resources that <paramref name="foundation"/> does not contain.</summary>
     /// <param name="foundation">This method takes ownership of the foundation, even if the method fails.</param>
     /// <param name="logger">Receives the node's log lines.</param>
     /// <param name="cancellation">Ends the wait for room for the <see cref="UpgradeCopy"/>.</param>
-    /// <exception cref="IOException">The port or the working directory cannot be used. The message says which one and why.</exception>
+    /// <exception cref="IOException">The working directory cannot be used. The message says why.</exception>
     public static async Task<NodeResources> OpenAsync(NodeFoundation foundation, ILogger logger, CancellationToken cancellation)
     {
         ICheckpointStore? stored = null;
-        NodeResources? resources = null;
         try
         {
             await new UpgradeCopy(foundation.Directory).KeepBeforeStartAsync(logger, TimeProvider.System, cancellation);
             stored = SqliteCheckpointStore.Open(foundation.Directory.CheckpointPath);
-            resources = new NodeResources(foundation, stored, logger);
-            await resources.ListenAsync(logger);
-            return resources;
+            return new NodeResources(foundation, stored, logger);
         }
         catch
         {
-            if (resources is not null)
-            {
-                await resources.DisposeAsync();
-            }
-            else
-            {
-                stored?.Dispose();
-                await foundation.DisposeAsync();
-            }
-
+            stored?.Dispose();
+            await foundation.DisposeAsync();
             throw;
         }
     }
+
+    /// <summary>Returns the ports of this machine, together with those of the node's process.</summary>
+    /// <exception cref="IOException">A file of the working directory cannot be read.</exception>
+    public NodePorts CreatePorts(
+        NodeMemory memory,
+        ILogger accessLogger,
+        Func<NodeParts, IFront> createFront,
+        Action onLeft,
+        Action<IActorRef, Exception> onFailure,
+        Action<RecoveryStep>? restart) => new()
+        {
+            Clock = TimeProvider.System,
+            BootClock = BootClock,
+            RevisionClock = TimeProvider.System,
+            AnswerTimeout = settings.Http.RequestTimeout + ServiceSetup.AnswerGrace,
+            Random = new Random(RandomNumberGenerator.GetInt32(int.MaxValue)),
+            NewId = static () => BinaryPrimitives.ReadUInt128LittleEndian(RandomNumberGenerator.GetBytes(16)),
+            Journal = foundation.Journal.Open(directory, Telemetry),
+            Checkpoints = checkpoints,
+            SpaceCheckpoints = spaceCheckpoints,
+            Identities = new IdentityFile(directory),
+            History = new HistoryFilesOnDisk(directory.DirectoryPath).Open(),
+            SaveFile = SaveFile,
+            LastWriteBeforeStart = directory.LastWrite,
+            Backups = new BackupsOnDisk(settings, directory),
+            ReadDesiredState = () => ConfigurationFile.Read(settings.Membership.DesiredStateFile),
+            Memory = memory,
+            Network = Telemetry.Instrument(network),
+            Links = this,
+            Gossip = gossipNetwork,
+            GossipKeys = foundation.GossipKeys,
+            Admission = Admission,
+            CreateFront = createFront,
+            Version = NodeVersion.Text,
+            Logger = logger,
+            AccessLogger = accessLogger,
+            Statistics = Telemetry.Statistics,
+            Observer = null,
+            OnLeft = onLeft,
+            OnFailure = onFailure,
+            Restart = restart,
+        };
+
+    /// <summary>Binds the port for other nodes.</summary>
+    /// <exception cref="IOException">The port cannot be used. The message says why.</exception>
+    public async Task ListenAsync(NodeState node)
+    {
+        foundation.Admission.OnCallerRefused = node.Inbound.OnStranger;
+        network.Listen(settings.PeerEndpoint.Host, settings.PeerEndpoint.Port, Telemetry.Instrument(node.Inbound));
+        gossipNetwork.Bind(network.LocalEndPoints);
+        if (foundation.Certificates is { } certificates)
+        {
+            certificates.RequiredName = () => node.Views.Current.IsAlone ? null : settings.Identity;
+            certificates.StartPolling(TimeProvider.System, logger);
+        }
+
+        var open = await Task.Run(() =>
+            SecurityMonitor.FindExposedAddress(network.LocalEndPoints, settings.HttpEndpoint, settings.Http.ListenEverywhere));
+        Security = new SecurityMonitor(foundation.Certificates, open, Admission);
+        var others = settings.InitialMembers.Select(member => member.PeerEndpoint).Concat(settings.JoinAddresses);
+        if (await LoopbackCheck.ValidateAsync(network.LocalEndPoints, settings.PeerEndpoint, others) is { } problem)
+        {
+            node.Views.Isolate(problem);
+        }
+    }
+
+    void IPeerLinks.SetMembers(IReadOnlyList<PeerTarget> members) => network.SetMembers(members);
 
     /// <summary>Call this only when the actors have ended.</summary>
     public async ValueTask DisposeAsync()
@@ -134,54 +171,8 @@ internal sealed class NodeResources : IAsyncDisposable
         await Telemetry.DisposeAsync();
         foundation.Journal.Dispose();
         checkpoints.Dispose();
-        foreach (var space in spaceCheckpoints.Values)
-        {
-            space.Dispose();
-        }
-
+        spaceCheckpoints.Dispose();
         await foundation.DisposeAsync();
-    }
-
-    private async Task ListenAsync(ILogger logger)
-    {
-        network.Listen(settings.PeerEndpoint.Host, settings.PeerEndpoint.Port, Telemetry.Instrument(Inbound));
-        gossipNetwork.Bind(network.LocalEndPoints);
-        if (foundation.Certificates is { } certificates)
-        {
-            certificates.RequiredName = () => Views.Current.IsAlone ? null : settings.Identity;
-            Views.HasUnusableCertificate = () => !certificates.IsUsable;
-            certificates.StartPolling(TimeProvider.System, logger);
-        }
-
-        var open = await Task.Run(() =>
-            SecurityMonitor.FindExposedAddress(network.LocalEndPoints, settings.HttpEndpoint, settings.Http.ListenEverywhere));
-        Telemetry.Observe(new SecurityMonitor(foundation.Certificates, open, Admission));
-        var others = settings.InitialMembers.Select(member => member.PeerEndpoint).Concat(settings.JoinAddresses);
-        if (await LoopbackCheck.ValidateAsync(network.LocalEndPoints, settings.PeerEndpoint, others) is { } problem)
-        {
-            Views.Isolate(problem);
-        }
-    }
-
-    private ICheckpointStore OpenSpaceCheckpoints(GroupId space)
-    {
-        var opened = Telemetry.InstrumentSpace(SqliteCheckpointStore.OpenWithLoad(directory.CheckpointPathOf(space)));
-        spaceCheckpoints[space] = opened;
-        return opened;
-    }
-
-    private void DeleteSpaceCheckpoints(GroupId space)
-    {
-        // Closing a checkpoint store blocks until the store's thread has ended. The caller is an actor and must not block, so close the
-        // store on the thread pool.
-        if (spaceCheckpoints.TryRemove(space, out var store))
-        {
-            _ = Task.Run(() =>
-            {
-                store.Dispose();
-                directory.DeleteCheckpointOf(space);
-            });
-        }
     }
 
     private void SaveFile(string name, Action<Stream> write, Action<string?> completed) => _ = Task.Run(() =>
@@ -196,25 +187,4 @@ internal sealed class NodeResources : IAsyncDisposable
             completed(exception.Message);
         }
     });
-
-    private ClusterView InitialView()
-    {
-        var identity = directory.Identity;
-        return new ClusterView(
-            settings.ClusterName,
-            identity.IsFormed ? new ClusterId(identity.Cluster).ToString() : null,
-            identity.Node,
-            identity.Name,
-            NodeId.None,
-            Term.Zero,
-            0,
-            0,
-            IsReady: false,
-            identity.IsFormed ? "the node is loading its data" : "the node is not yet part of a cluster",
-            IsStopping: false,
-            [])
-        {
-            IsAlone = settings.InitialMembers.Length == 1,
-        };
-    }
 }

@@ -21,6 +21,7 @@ internal sealed record MembershipActorSetup(
     MembershipOptions Options,
     IIdentityStore Identities,
     IPeerNetwork Network,
+    IPeerLinks Links,
     ILogger Logger,
     Random Random,
     InboundPeers Inbound,
@@ -31,10 +32,12 @@ internal sealed record MembershipActorSetup(
     /// <summary>
     /// Creates the actor for Akka.Cluster, given the actor to which it reports; null if the node stays out of Akka.Cluster.
     /// </summary>
-    public Func<IActorRef, Props>? Clustering { get; init; }
+    public required Func<IActorRef, Props>? Clustering { get; init; }
 
-    /// <inheritdoc cref="NodePorts.FindBackups"/>
-    internal Action<Action<string?>> FindBackups { get; init; } = static completed => completed(null);
+    /// <summary>
+    /// Looks for backups with keys, without blocking. Calls back with a clause that says where they are, or with null if there are none.
+    /// </summary>
+    public required Action<Action<string?>> FindBackups { get; init; }
 
     internal FoundingStatus Founding { get; init; } = new();
 

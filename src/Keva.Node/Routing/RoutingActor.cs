@@ -23,11 +23,18 @@ internal sealed record RoutingActors(IActorRef Forwarder, IActorRef Responder, I
 /// <param name="Placement">Answers the questions of the placement on other nodes.</param>
 internal sealed record OpenRouting(InboundPeers Inbound, IActorRef Membership, IActorRef Placement);
 
+/// <summary>The node takes clients from now on, so it can answer other members' questions about its services.</summary>
+/// <param name="MeasureUsage">Measures what the node's clients use.</param>
+/// <param name="GiveBackupFiles">Answers a member that relays this node's backup files.</param>
+internal sealed record ServicesStarted(
+    Func<Task<UsageModel>> MeasureUsage, Func<BackupFileRequest, Task<BackupFileAnswer>> GiveBackupFiles);
+
 /// <summary>The parent of the actors that route. Clients' requests go straight to them; it only answers questions about the node.</summary>
 internal sealed class RoutingActor : ReceiveActor
 {
     private IActorRef placement = ActorRefs.Nobody;
     private TimeSpan openedAt;
+    private ServicesStarted? services;
 
     public RoutingActor(RoundsSetup setup, GroupSetup groups)
     {
@@ -46,14 +53,15 @@ internal sealed class RoutingActor : ReceiveActor
             message.Membership.Tell(WatchPeers.Instance, actors.Forwarder);
             message.Membership.Tell(WatchPeers.Instance, actors.Responder);
         });
+        Receive<ServicesStarted>(message => services = message);
         Receive<object>(question => placement.Forward(question), question => question is FindReplica or AwaitTable);
         Receive<ReadFeed>(request => Sender.Tell(groups.Feeds.Read(request)));
         Receive<AskKeyUsage>(_ => Sender.Tell(new KeyUsageReport((long)(groups.Now() - openedAt).TotalSeconds, directory.Usage.All)));
-        Receive<AskUsage>(message => _ = ReportUsageAsync(setup.Statistics.MeasureUsage).PipeTo(Sender));
+        Receive<AskUsage>(message => _ = ReportUsageAsync(services?.MeasureUsage).PipeTo(Sender));
         Receive<SumFolders>(request => OnSumFolders(request, setup));
         Receive<KeepMoment>(moment => OnKeepMoment(moment, setup));
         Receive<ListReplica>(request => OnListReplica(request, setup));
-        Receive<BackupFileRequest>(request => _ = GiveBackupFilesAsync(request, setup.Statistics.GiveBackupFiles).PipeTo(Sender));
+        Receive<BackupFileRequest>(request => _ = GiveBackupFilesAsync(request, services?.GiveBackupFiles).PipeTo(Sender));
     }
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate, loggingEnabled: false);

@@ -36,7 +36,6 @@ internal sealed class ServiceLayer
         var usage = new NodeUsage(setup.Clock, setup.Memory.Budgets.MaxWatches, setup.AccessLogger);
         UsageSurvey = new(setup, usage);
         FolderSurvey = new(setup, keys);
-        setup.Statistics.MeasureUsage = UsageSurvey.MeasureAsync;
         BackupFileRelay = new BackupFileRelay(setup.Actors, setup.Views, setup.Clock);
         Services = new NodeServices
         {
@@ -49,6 +48,7 @@ internal sealed class ServiceLayer
             LockRequests = new LockRequests(setup.Clock),
             Usage = usage,
             Clock = setup.Clock,
+            NewId = setup.NewId,
             AwaitMembers = () => new ReplicaBarrier(setup.Views, setup.Spaces, setup.Actors, setup.Clock).WaitAsync(),
             MeasureQuotas = () => setup.Memory.Budgets.Quotas.Select((quota, index) => (quota.Prefix, setup.Memory.CapacityOfQuota(index))),
         };

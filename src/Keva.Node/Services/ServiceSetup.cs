@@ -5,12 +5,10 @@ using Keva.Node.Contracts;
 using Keva.Node.Contracts.Statistics;
 using Keva.Node.Group.Feeds;
 using Keva.Node.Memory;
-using Keva.Node.Placement.Moves;
 using Keva.Node.Routing;
 using Keva.Node.Security.Admission;
 using Keva.Node.Services.Keys;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Keva.Node.Services;
 
@@ -55,21 +53,21 @@ internal sealed record ServiceSetup
 
     public required TimeProvider Clock { get; init; }
 
+    /// <inheritdoc cref="NodeServices.NewId"/>
+    public required Func<UInt128> NewId { get; init; }
+
     /// <summary>Gets a line for each deletion of a prefix or a range.</summary>
-    public ILogger AccessLogger { get; init; } = NullLogger.Instance;
+    public required ILogger AccessLogger { get; init; }
 
     /// <summary>Null if the node's network has no addresses, as in the simulator.</summary>
-    public AddressAdmission? Admission { get; init; }
+    public required AddressAdmission? Admission { get; init; }
 
     /// <summary>Whether this node has an etcd port.</summary>
-    public bool ServesEtcd { get; init; }
+    public required bool ServesEtcd { get; init; }
 
     /// <summary>When the journal was last written before this process started; null if that is not known.</summary>
-    public DateTimeOffset? LastWriteBeforeStart { get; init; }
-
-    /// <summary>Finds the uses of keys that spreading would break; null to ask the members.</summary>
-    public Func<Task<ClusterKeyUsage>>? FindUses { get; init; }
+    public required DateTimeOffset? LastWriteBeforeStart { get; init; }
 
     /// <summary>Called when this node has left its cluster.</summary>
-    public Action OnLeft { get; init; } = static () => { };
+    public required Action OnLeft { get; init; }
 }

@@ -17,7 +17,13 @@ namespace Keva.Node.Transport;
 /// Handles connections from other nodes, on the network layer's threads. Decides which peers to accept, and passes messages on to the
 /// actors that handle them. This class keeps its state in a few immutable objects, and updates the state by replacing these objects.
 /// </summary>
-internal sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundPeers
+/// <param name="revisions">Gets the readings of other nodes. They pass no mailbox, because any delay makes them less exact.</param>
+/// <param name="fitness">Sees the messages of all groups, because they share their links.</param>
+/// <param name="admission">
+/// Learns this node's cluster and its members, because members may call from any address. Null if the network has no addresses.
+/// </param>
+internal sealed class InboundPeers(
+    ILogger logger, TimeProvider clock, RevisionClock revisions, NodeFitness fitness, AddressAdmission? admission) : IInboundPeers
 {
     private const string StillLoading = "this node is still loading its data";
 
@@ -33,25 +39,13 @@ internal sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboun
     /// <summary>The number of refused peers, and of connections that were closed because of unreadable input.</summary>
     public long Rejected => Interlocked.Read(ref rejected);
 
-    /// <summary>Gets the readings of other nodes. They pass no mailbox, because any delay makes them less exact.</summary>
-    internal RevisionClock? Revisions { get; set; }
-
-    /// <summary>Sees the messages of all groups, because they share their links.</summary>
-    internal NodeFitness? Fitness { get; set; }
-
-    /// <summary>Tells the network who the other members are, because only members may use relays.</summary>
-    internal Action<IReadOnlyList<PeerTarget>>? OnMembers { get; set; }
-
-    /// <summary>Learns this node's cluster and its members, because members may call from any address.</summary>
-    internal AddressAdmission? Admission { get; init; }
-
     /// <summary>
     /// From now on, this node answers each peer's greeting with its own, and passes the peer's greeting on to the membership
     /// actor.
     /// </summary>
     public void Open(PeerHello own, IActorRef membershipActor)
     {
-        Admission?.Members.SetCluster(own.Cluster);
+        admission?.Members.SetCluster(own.Cluster);
         membership = membershipActor;
         greeting = own;
     }
@@ -62,7 +56,7 @@ internal sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboun
     /// </summary>
     public void Know(ClusterConfiguration? configuration, IEnumerable<PeerHello> connected)
     {
-        Admission?.SetConfiguration(configuration ?? ClusterConfiguration.Empty);
+        admission?.SetConfiguration(configuration ?? ClusterConfiguration.Empty);
         known = new KnownPeers(configuration, connected.ToFrozenDictionary(peer => peer.Node, peer => peer.PeerAddress));
     }
 
@@ -111,18 +105,18 @@ internal sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboun
 
     public void OnMessage(NodeId from, GroupId group, RaftMessage message)
     {
-        if (Fitness?.TryHandle(from, message) == true)
+        if (fitness.TryHandle(from, message))
         {
             return;
         }
 
         if (ReadingOf(message) is > 0 and var reading)
         {
-            Revisions?.AdvanceTo(reading);
+            revisions.AdvanceTo(reading);
         }
         else if (message is ForwardProposals forwarded)
         {
-            Revisions?.OrderWritesAfter(forwarded.After);
+            revisions.OrderWritesAfter(forwarded.After);
         }
 
         if (message is ClientRequest request)

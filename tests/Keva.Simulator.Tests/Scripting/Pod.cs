@@ -1,3 +1,4 @@
+using Keva.Node.Backups.Schedule;
 using Keva.Simulator.Operations;
 
 namespace Keva.Simulator.Tests.Scripting;
@@ -6,6 +7,15 @@ namespace Keva.Simulator.Tests.Scripting;
 internal sealed class Pod(ScriptedNode node) : SupervisedNode(node.Cluster.Simulated, node.Machine)
 {
     public ScriptedNode Node => node;
+
+    /// <summary>Restarts the node with these settings for its backups.</summary>
+    public void StartBackups(BackupSettings settings)
+    {
+        node.Machine.BackupSettings = settings;
+        var former = node.Process;
+        node.Cluster.Do(() => node.Cluster.Simulated.Stop(node.Machine));
+        node.Cluster.WaitUntil($"{node} restarts", () => former.IsEnded && node.Machine.Process is { Views.Current.IsReady: true });
+    }
 
     public void BackUp()
     {

@@ -241,7 +241,7 @@ public sealed class RecoverySourceStories
         set.WaitForWarning($"recover={lost}");
         saver.Node.SetWhenServed("a", "new");
         var settings = new BackupSettings("backups", TimeSpan.FromSeconds(20), Keep: 3);
-        set.Cluster.Do(() => saver.Volumes.StartBackups(saver.Node.Process, settings));
+        saver.StartBackups(settings);
         set.Cluster.Wait(TimeSpan.FromMinutes(3));
         Assert.True(saver.Volumes.Backups.List(prefix: "").Count > 1, "the scheduler has written no backup");
 
@@ -305,14 +305,13 @@ public sealed class RecoverySourceStories
         }
     });
 
-    private static void StartBackups(StatefulSet set, params string[] without) => set.Cluster.Do(() => set.Pods[0].Volumes.StartBackups(
-        set.First.Process,
+    private static void StartBackups(StatefulSet set, params string[] without) => set.Pods[0].StartBackups(
         new BackupSettings("backups", TimeSpan.FromHours(1), Keep: 3)
         {
             Changes = true,
             ChangesMaxBytes = 100_000_000,
             ChangesWithout = [.. without],
-        }));
+        });
 
     private static string AdvisedSource(StatefulSet set)
     {

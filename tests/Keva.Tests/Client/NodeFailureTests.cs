@@ -338,7 +338,7 @@ public sealed class NodeFailureTests
     {
         if (OperatingSystem.IsLinux())
         {
-            var clock = NodePorts.BootClockFor(TimeProvider.System);
+            var clock = NodeResources.BootClock;
             TimeSpan Uptime() =>
                 TimeSpan.FromSeconds(double.Parse(File.ReadAllText("/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture));
 

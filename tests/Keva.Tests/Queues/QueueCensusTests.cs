@@ -16,7 +16,7 @@ public sealed class QueueCensusTests(SingleNode node) : IClassFixture<SingleNode
         await using var keva = new KevaClient(node.Client.BaseAddress!.ToString());
         await keva.SetAsync("queue/ no name/jobs/1", "");
         await Task.WhenAll(Enumerable.Range(1000, QueueCensus.MaxQueues + 1).Select(number => keva.SetAsync($"queue/{number}/dead/1", "")));
-        using var census = new QueueCensus(node.Node.Services.Keys, TimeProvider.System);
+        var census = new QueueCensus(node.Node.Services.Keys, TimeProvider.System);
 
         var counted = await census.CountAsync();
 

@@ -25,9 +25,9 @@ internal sealed class SimulatedFront
     {
         (Cluster, this.process) = (cluster, process);
         var options = HttpOptionsFactory.Create(settings, certificates: null);
-        var state = new AccessState(process.Machine.Files);
-        var registry = new TokenRegistry(services.Keys, state, services.Clock);
-        var guard = new AccessGuard(services, registry, state, new(services.Clock), settings.Http.LeaderWait, cluster.Logger);
+        var access = new AccessControl(
+            new AccessState(process.Machine.Files), settings.Security, services.Keys, services.Clock, cluster.Logger);
+        var guard = new AccessGuard(services, access.Registry, access.State, access.Anonymous, settings.Http.LeaderWait, access.Logger);
         var spread = new SpreadEndpoint(services.Operations.Directory, services.Operations.Views, services.Operations.Layouts);
         application = new KevaHttpApplication(
             new HttpRouter(options, services, [spread.Route], cluster.Logger, guard),

@@ -63,10 +63,10 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
 
     private TimeSpan Now => clock.GetElapsedTime(startedAt);
 
-    public void Start() => running = Task.Run(RunAsync, CancellationToken.None);
+    /// <summary>Whether the work that <see cref="Start"/> began is still going on. It ends only after <see cref="StopAsync"/>.</summary>
+    public bool IsRunning => !running.IsCompleted;
 
-    /// <summary>Ends only after <see cref="StopAsync"/>.</summary>
-    public Task RunAsync() => Task.WhenAll(
+    public void Start() => running = Task.WhenAll(
         BackUpRegularlyAsync(), changes?.RunAsync() ?? Task.CompletedTask, ports.Followers?.RunAsync(stopping.Token) ?? Task.CompletedTask);
 
     /// <summary>Abandons a backup in progress, and saves the last changes. Waits only briefly, because the directory may hang.</summary>
@@ -133,7 +133,7 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
 
     private async Task StopOnceAsync()
     {
-        await stopping.CancelAsync();
+        stopping.Cancel();
         changes?.Stop();
         var timeout = changes is null ? StopTimeout : StopTimeout + Chain.MaxCloseTime;
         await Task.WhenAny(running, Task.Delay(timeout, clock, CancellationToken.None));

@@ -1,6 +1,4 @@
-using Keva.Api;
 using Keva.Node.Base.Tracing;
-using Keva.Node.Contracts.Messages;
 
 namespace Keva.Node.Contracts.Statistics;
 
@@ -17,10 +15,4 @@ internal sealed class NodeStatistics
     public TracedWrites TracedWrites { get; } = new();
 
     internal FoundingStatus Founding { get; } = new();
-
-    /// <summary>Measures what the node's clients use; null until the node takes clients.</summary>
-    internal Func<Task<UsageModel>>? MeasureUsage { get; set; }
-
-    /// <summary>Answers a member that relays this node's backup files; null until the node takes clients.</summary>
-    internal Func<BackupFileRequest, Task<BackupFileAnswer>>? GiveBackupFiles { get; set; }
 }

@@ -42,7 +42,7 @@ public static class KevaServiceCollectionExtensions
                 }
             }
 
-            return new KevaNode(settings, loggers, ApplicationActorSystem.Find(provider));
+            return new KevaNode(settings, loggers, ApplicationActorSystem.Find(provider), provider.GetService<ProgramPorts>());
         });
         services.AddSingleton<EmbeddedServices>();
         services.TryAddSingleton<IKeyValueStore>(provider => provider.GetRequiredService<EmbeddedServices>());

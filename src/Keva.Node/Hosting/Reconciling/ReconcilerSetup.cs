@@ -31,5 +31,5 @@ internal sealed record ReconcilerSetup(
     public required Func<string, Task<Stream>> BuildBackup { get; init; }
 
     /// <summary>Stops the node, takes the step, and starts the node again. Null if the node's host cannot do that.</summary>
-    public Action<RecoveryStep>? Restart { get; init; }
+    public required Action<RecoveryStep>? Restart { get; init; }
 }

@@ -1,6 +1,5 @@
 using Keva.Journal.Directories;
 using Keva.Node.Contracts;
-using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gossip;
 
 namespace Keva.Node.Hosting.Settings;
@@ -22,7 +21,7 @@ internal static class SerfActorSetupFactory
         new Random(random.Next()),
         ports.GossipKeys,
         ports.Logger,
-        ports.Statistics?.Gossip ?? new GossipStatistics())
+        ports.Statistics.Gossip)
     {
         Tls = settings.Security.Mode,
         Zone = settings.Membership.Zone,

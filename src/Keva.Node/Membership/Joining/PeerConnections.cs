@@ -73,7 +73,7 @@ internal sealed class PeerConnections
     {
         NotifyInbound();
         var targets = directory.Targets();
-        setup.Inbound.OnMembers?.Invoke([.. targets.Where(target => directory.Configuration.Find(target.Node) is not null)]);
+        setup.Links.SetMembers([.. targets.Where(target => directory.Configuration.Find(target.Node) is not null)]);
         if (peers.Reconcile(targets, Greeting))
         {
             JoinGossip();

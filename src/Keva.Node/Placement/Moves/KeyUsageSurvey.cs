@@ -54,7 +54,13 @@ internal sealed class KeyUsageSurvey(IReadOnlyActorRegistry actors, ClusterViewH
             ServesEtcd);
     }
 
-    private Task<KeyUsageReport> AskAsync(MemberView member) => actors.TryGet<ForwarderActor>(out var others)
-        ? others.AskLightly(new AskMember(member.Id, AskKeyUsage.Instance), Timeout, clock, inTurn: false, _ => NoAnswer)
-        : Task.FromResult(NoAnswer);
+    private async Task<KeyUsageReport> AskAsync(MemberView member)
+    {
+        if (!actors.TryGet<ForwarderActor>(out var others))
+        {
+            return NoAnswer;
+        }
+
+        return await others.AskWithinAsync<KeyUsageReport>(new AskMember(member.Id, AskKeyUsage.Instance), Timeout, clock) ?? NoAnswer;
+    }
 }

@@ -124,7 +124,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
 
     public void OnPeekCheckpoint(PeekCheckpoint message, IActorRef sender)
     {
-        if (setup.HasCheckpoint(new GroupId(message.Group)))
+        if (setup.Checkpoints.Exists(new GroupId(message.Group)))
         {
             CheckpointsOf(message.Group).Load(new CheckpointLoader(result => sender.Tell(result, ActorRefs.NoSender)));
         }
@@ -253,7 +253,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         var remote = ForwarderActor.GatewayOf(routing.Forwarder, new GroupId(change.Space.Group));
         var host = new HostedSpace(change, remote, new ClusterViewHolder(setup.InitialView))
         {
-            HadReplica = setup.HasCheckpoint(new GroupId(change.Space.Group)),
+            HadReplica = setup.Checkpoints.Exists(new GroupId(change.Space.Group)),
         };
         hosted.Add(change.Space.Group, host);
         return host;
@@ -346,13 +346,13 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
     private bool IsReplaced(Space space) => table.Named(space.Name) is { Start.Index: 0 } successor && successor.Group != space.Group;
 
     private ICheckpointStore CheckpointsOf(uint group) =>
-        checkpoints.TryGetValue(group, out var open) ? open : checkpoints[group] = setup.OpenCheckpoints(new GroupId(group));
+        checkpoints.TryGetValue(group, out var open) ? open : checkpoints[group] = setup.Checkpoints.Open(new GroupId(group));
 
     private void DeleteCheckpoints(uint group)
     {
         if (checkpoints.Remove(group))
         {
-            setup.DeleteCheckpoints(new GroupId(group));
+            setup.Checkpoints.Delete(new GroupId(group));
             setup.Groups.Quarantine.Commits.Remove(new GroupId(group));
         }
     }

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Keva.Journal.Checkpoints;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group;
@@ -18,7 +17,6 @@ namespace Keva.Node.Placement.Replicas;
 /// <param name="Membership">Decides about the members of a space's Raft group.</param>
 /// <param name="Workers">Creates the actors that work on a replica for a backup or a repair.</param>
 /// <param name="Gateway">The settings of the gateway.</param>
-/// <param name="OpenCheckpoints">Opens the checkpoint file of a Raft group.</param>
 /// <param name="JournalActor">The actor that keeps the logs of all groups.</param>
 /// <param name="MembershipActor">The actor that knows which nodes are connected.</param>
 /// <param name="Cluster">The gateway of the cluster's main Raft group (group 0), which keeps the table of spaces.</param>
@@ -32,7 +30,7 @@ internal sealed record SpaceReplicaSetup(
     IMembershipRules Membership,
     IReplicaWorkers Workers,
     GatewayOptions Gateway,
-    Func<GroupId, ICheckpointStore> OpenCheckpoints,
+    ISpaceCheckpoints Checkpoints,
     IActorRef JournalActor,
     IActorRef MembershipActor,
     IActorRef Cluster,
@@ -52,22 +50,16 @@ internal sealed record SpaceReplicaSetup(
     /// <summary>A node that has been silent for this long loses its replicas, if another node can take them.</summary>
     public TimeSpan ReplaceAfter { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>Returns whether this node has a checkpoint file for the given Raft group.</summary>
-    public Func<GroupId, bool> HasCheckpoint { get; init; } = static _ => false;
-
-    /// <summary>Closes and deletes the checkpoint file of a Raft group that no longer exists.</summary>
-    public Action<GroupId> DeleteCheckpoints { get; init; } = static _ => { };
-
     public required SaveFile SaveFile { get; init; }
 
     /// <summary>Returns the rounds in this node's replica of group 0.</summary>
     public required Func<RoundState> MainRounds { get; init; }
 
     /// <summary>When the journal was last written before this process started; null if that is not known.</summary>
-    public DateTimeOffset? LastWriteBeforeStart { get; init; }
+    public required DateTimeOffset? LastWriteBeforeStart { get; init; }
 
     /// <summary>Is notified of each replica that starts; may be null.</summary>
-    public INodeObserver? Observer { get; init; }
+    public required INodeObserver? Observer { get; init; }
 
     /// <inheritdoc cref="GroupSetup.Now"/>
     public TimeSpan Now() => Groups.Now();

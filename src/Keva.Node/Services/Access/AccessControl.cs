@@ -7,21 +7,25 @@ namespace Keva.Node.Services.Access;
 /// <summary>What a node knows about tokens, and about requests without a token. All fronts admit their clients by it.</summary>
 internal sealed class AccessControl : IAsyncDisposable
 {
-    private readonly DateTimeOffset startedAt = TimeProvider.System.GetUtcNow();
+    public const string LogCategory = "Keva.Access";
 
-    /// <param name="directory">The node's working directory.</param>
+    private readonly DateTimeOffset startedAt;
+
+    /// <param name="state">What the node remembers across a restart.</param>
     /// <param name="settings">Say whether the node requires a token even before the first token exists.</param>
     /// <param name="store">The store, without any check of rights.</param>
     /// <param name="logger">Receives the log lines that say which token used which right.</param>
-    public AccessControl(string directory, SecuritySettings settings, IKeyStore store, ILogger logger)
+    public AccessControl(IAccessState state, SecuritySettings settings, IKeyStore store, TimeProvider clock, ILogger logger)
     {
         Logger = logger;
-        State = new AccessFiles(directory, logger);
-        Registry = new TokenRegistry(store, State, TimeProvider.System, isClosed: settings.RequiresTokens)
+        State = state;
+        startedAt = clock.GetUtcNow();
+        Anonymous = new AnonymousClients(clock);
+        Registry = new TokenRegistry(store, State, clock, isClosed: settings.RequiresTokens)
         {
             BootstrapHash = settings.BootstrapHash,
         };
-        Service = new TokenService(store, Registry, State, TimeProvider.System, logger);
+        Service = new TokenService(store, Registry, State, clock, logger);
     }
 
     public TokenRegistry Registry { get; }
@@ -36,7 +40,7 @@ internal sealed class AccessControl : IAsyncDisposable
     public Tokens Tokens => Registry.Current;
 
     /// <summary>Counts the requests without a token.</summary>
-    public AnonymousClients Anonymous { get; } = new(TimeProvider.System);
+    public AnonymousClients Anonymous { get; }
 
     /// <summary>What requests without a token may do, and which clients send such requests.</summary>
     public AnonymousMeasurements Measurements

@@ -40,13 +40,14 @@ internal sealed class LockRequests(TimeProvider clock)
     /// </summary>
     public async Task StopAsync(CancellationToken deadline)
     {
-        await stopping.CancelAsync();
+        stopping.Cancel();
         lock (gate)
         {
             CompleteIfAllEnded();
         }
 
-        await allEnded.Task.WaitAsync(deadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var registration = deadline.Register(() => allEnded.TrySetResult());
+        await allEnded.Task;
     }
 
     /// <summary>

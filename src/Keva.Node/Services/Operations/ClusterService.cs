@@ -106,7 +106,7 @@ internal sealed class ClusterService(
         }
 
         fitness.HasSteppedDown = !cancels;
-        return await Polling.UntilAsync(IsDone, StepDownTimeout, TimeProvider.System) || cancels ? null : StillLeads;
+        return await Polling.UntilAsync(IsDone, StepDownTimeout, clock) || cancels ? null : StillLeads;
 
         bool IsDone() => cancels
             ? views.Current.FindMember(views.Current.Self)?.Fitness.Handicap != Handicap.SteppedDown

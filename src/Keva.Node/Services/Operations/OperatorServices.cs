@@ -43,7 +43,7 @@ internal sealed class OperatorServices
         Members = new ClusterService(setup.NodeActor, actors, Views, MembershipTimeout, clock, setup.OnLeft);
         Gossip = new GossipService(actors, setup.RequestTimeout, setup.Admission);
         Events = new ClusterEventService(actors.Get<HttpGatewayActor>(), setup.RequestTimeout);
-        Layouts = new LayoutOperations(groups, Directory, setup.FindUses ?? uses.RunAsync, clock) { Barrier = barrier };
+        Layouts = new LayoutOperations(groups, Directory, uses.RunAsync, clock) { Barrier = barrier };
         Spaces = new SpaceOperations(groups.Main, keys, Directory, clock)
         {
             Barrier = barrier,

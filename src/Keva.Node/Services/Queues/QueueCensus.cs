@@ -10,7 +10,7 @@ namespace Keva.Node.Services.Queues;
 /// Counts the jobs of the queues in the background, so that a scrape never waits for a Raft group. The lists are stale reads, which need no
 /// leader. A queue that cannot be counted is left out, because an old number would keep an alert firing.
 /// </summary>
-internal sealed class QueueCensus(IKeyStore store, TimeProvider clock) : IDisposable
+internal sealed class QueueCensus(IKeyStore store, TimeProvider clock)
 {
     public const int MaxQueues = 100;
 
@@ -22,17 +22,29 @@ internal sealed class QueueCensus(IKeyStore store, TimeProvider clock) : IDispos
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(2);
     private static readonly byte[] Root = Encoding.UTF8.GetBytes(QueueCounter.Root);
 
-    private readonly CancellationTokenSource ended = new();
     private volatile QueueMeasurements latest = QueueMeasurements.None;
 
     public QueueMeasurements Latest => latest;
 
-    public void Start() => _ = RunAsync(ended.Token);
+    public async Task RunAsync(CancellationToken stop)
+    {
+        var pause = MinPause;
+        while (true)
+        {
+            await Task.Delay(pause, clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (stop.IsCancellationRequested)
+            {
+                return;
+            }
 
-    public void Dispose() => ended.Cancel();
+            var began = clock.GetTimestamp();
+            latest = store.View is { IsReady: true, IsCutOff: false } ? await CountAsync(stop: stop) : QueueMeasurements.None;
+            pause = TimeSpan.FromTicks(Math.Clamp(PauseFactor * clock.GetElapsedTime(began).Ticks, MinPause.Ticks, MaxPause.Ticks));
+        }
+    }
 
     /// <param name="isWanted">Takes the name of a queue; null to count all queues.</param>
-    public async Task<QueueMeasurements> CountAsync(Func<string, bool>? isWanted = null)
+    public async Task<QueueMeasurements> CountAsync(Func<string, bool>? isWanted = null, CancellationToken stop = default)
     {
         var range = new KeyRange { Prefix = Root, Delimiter = "/"u8.ToArray(), SkipsUnavailable = true };
         if (await TryAsync(() => ListAsync(range)) is not { } folders)
@@ -45,7 +57,7 @@ internal sealed class QueueCensus(IKeyStore store, TimeProvider clock) : IDispos
             .ToArray();
         var counter = new QueueCounter(ListCountedAsync);
         var queues = new List<QueueCounts>();
-        foreach (var name in names.Take(MaxQueues).TakeWhile(_ => !ended.IsCancellationRequested))
+        foreach (var name in names.Take(MaxQueues).TakeWhile(_ => !stop.IsCancellationRequested))
         {
             if (await TryAsync(() => counter.CountAsync(name, clock.GetUtcNow())) is { } counts)
             {
@@ -70,23 +82,6 @@ internal sealed class QueueCensus(IKeyStore store, TimeProvider clock) : IDispos
         {
             // The warnings about Raft groups report the cause.
             return null;
-        }
-    }
-
-    private async Task RunAsync(CancellationToken stop)
-    {
-        var pause = MinPause;
-        while (true)
-        {
-            await Task.Delay(pause, clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (stop.IsCancellationRequested)
-            {
-                return;
-            }
-
-            var began = clock.GetTimestamp();
-            latest = store.View is { IsReady: true, IsCutOff: false } ? await CountAsync() : QueueMeasurements.None;
-            pause = TimeSpan.FromTicks(Math.Clamp(PauseFactor * clock.GetElapsedTime(began).Ticks, MinPause.Ticks, MaxPause.Ticks));
         }
     }
 

@@ -7,6 +7,8 @@ using Keva.Node.Contracts;
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gossip;
+using Keva.Node.Health;
+using Keva.Node.Health.Fitness;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Membership;
 using Keva.Node.Transport;
@@ -163,7 +165,8 @@ public sealed class MembershipActorTests
     private void Start(bool isToldToJoin = false)
     {
         var host = world.Time.AddHost("n1");
-        var inbound = new InboundPeers(NullLogger.Instance, host.TimeProvider);
+        var fitness = new NodeFitness(identities.Current.Node, () => host.TimeProvider.GetElapsedTime(0));
+        var inbound = new InboundPeers(NullLogger.Instance, host.TimeProvider, new(host.TimeProvider), fitness, admission: null);
         var gossipSetup = GossipWorld.SetupFor(Settings.Identity, Settings.ClusterName, Ours) with
         {
             Network = gossip,
@@ -174,6 +177,7 @@ public sealed class MembershipActorTests
             MembershipOptionsFactory.Create(Settings with { JoinAddresses = isToldToJoin ? [new HostAndPort("n2", 3700)] : [] }),
             identities,
             new SilentPeers(),
+            new SilentPeers(),
             NullLogger.Instance,
             new Random(1),
             inbound,
@@ -181,6 +185,8 @@ public sealed class MembershipActorTests
             views,
             (_, self) => ActorProps.Create(() => new SerfActor(gossipSetup, self)))
         {
+            Clustering = null,
+            FindBackups = completed => completed(null),
             Founding = founding,
             Clock = host.TimeProvider,
         };
@@ -276,8 +282,16 @@ public sealed class MembershipActorTests
     }
 
     /// <summary>Peers that neither answer nor refuse.</summary>
-    private sealed class SilentPeers : IPeerNetwork, IPeerConnection
+    private sealed class SilentPeers : IPeerNetwork, IPeerLinks, IPeerConnection
     {
+        public IReadOnlyList<Detour> Detours => [];
+
+        public bool HasUnusableCertificate => false;
+
+        public void SetMembers(IReadOnlyList<PeerTarget> members)
+        {
+        }
+
         public void Listen(string host, int port, IInboundPeers inbound) => throw new NotSupportedException();
 
         public IPeerConnection Connect(string address, PeerLane lane, PeerHello greeting, IPeerConnectionEvents events) => this;

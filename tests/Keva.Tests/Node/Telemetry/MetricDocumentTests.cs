@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Akka.Actor;
 using Keva.Journal.Directories;
 using Keva.Node.Configuration;
 using Keva.Node.Contracts;
@@ -8,6 +9,8 @@ using Keva.Node.Hosting.Settings;
 using Keva.Node.Memory;
 using Keva.Node.Memory.Usage;
 using Keva.Node.Telemetry;
+using Keva.Node.Telemetry.Instruments;
+using Keva.Node.Telemetry.Logging;
 using Keva.Node.Telemetry.Prometheus;
 using Keva.Node.Telemetry.Warnings;
 using Keva.Node.Transport;
@@ -175,16 +178,33 @@ public sealed partial class MetricDocumentTests : IDisposable
             UserAddress = "127.0.0.1:3800",
         }).Settings!;
         using var directory = WorkingDirectory.Open(temporary.Path, node, new NodeId(1));
+        using var log = new LogQueue(NullLoggerFactory.Instance, TimeProvider.System);
         await using var telemetry = new NodeTelemetry(
-            TelemetrySetupFactory.Create(settings),
-            directory,
-            new ClusterViewHolder(Views.Leading("host1")),
-            new PeerTraffic(),
-            new InboundPeers(NullLogger.Instance, TimeProvider.System),
-            TimeProvider.System,
-            NullLogger.Instance);
-        telemetry.Observe(new NodeMemory(MemoryBudgets.Unlimited), new WatchBacklog(maxBytes: 1), largestWriteBytes: 1);
-        telemetry.Observe(new Callers(), () => [], () => null);
+            TelemetrySetupFactory.Create(settings), directory, TimeProvider.System, NullLogger.Instance);
+        telemetry.Observe(new TelemetrySources
+        {
+            Views = new ClusterViewHolder(Views.Leading("host1")),
+            Traffic = new PeerTraffic(),
+            Root = ActorRefs.Nobody,
+            Memory = new NodeMemory(MemoryBudgets.Unlimited),
+            Backlog = new WatchBacklog(maxBytes: 1),
+            Callers = new Callers(),
+            Log = log,
+            LargestWrite = 1,
+            RejectedPeers = () => 0,
+            DeadLetters = () => 0,
+            Security = () => null,
+            Anonymous = () => null,
+            Tokens = () => [],
+            PollLargestFolder = () => null,
+            Replicas = () => [],
+            Layout = () => null,
+            Backup = () => null,
+            Queues = () => QueueMeasurements.None,
+            DesiredState = () => null,
+            FormerCluster = () => null,
+            StopWaitReason = () => null,
+        });
         listener.Start();
         lock (instruments)
         {

@@ -34,7 +34,7 @@ internal sealed class QueuesEndpoint(IKeyStore store, TimeProvider clock)
             return failure;
         }
 
-        using var census = new QueueCensus(store, clock);
+        var census = new QueueCensus(store, clock);
         var counted = await census.CountAsync(name => MayRead(exchange, name));
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoStore;
         var answer = new QueueListModel(counted.Queues, More: counted.HasMore || !counted.IsWhole);

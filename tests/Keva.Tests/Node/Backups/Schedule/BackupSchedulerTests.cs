@@ -39,7 +39,7 @@ public sealed class BackupSchedulerTests : IAsyncLifetime
             _ => Task.FromResult(Open()),
             slot,
             () => Views.Leading("host1"),
-            () => BackupSchedulerFactory.OpenDirectory(directory.Path, time),
+            () => BackupsOnDisk.OpenDirectory(directory.Path, time),
             QueryDisk,
             LowDiskBytes),
         time,

@@ -55,6 +55,16 @@ internal sealed class ProgressTracker(RaftState state)
         }
     }
 
+    /// <summary>Records that clients of <paramref name="follower"/> are waiting for <paramref name="index"/> to be committed.</summary>
+    public void AwaitCommit(NodeId follower, LogIndex index)
+    {
+        if (ByNode.TryGetValue(follower, out var progress))
+        {
+            progress.AwaitedCommit = LogIndex.Max(progress.AwaitedCommit, index);
+            progress.Deferral.Suspend();
+        }
+    }
+
     /// <summary>
     /// Adds the members of the latest configuration, and marks the followers that are no longer in that configuration as departing.
     /// </summary>

@@ -10,42 +10,37 @@ namespace Keva.Raft.Roles;
 
 /// <summary>
 /// Appends proposals to the log, replicates the log, and decides which entries are committed (§3.5, §3.6). The leader sends messages once
-/// per flush of the driver, so it sends all entries since the previous flush together.
+/// per flush of the driver, so it sends all entries since the previous flush together. <see cref="HeartbeatRounds"/> confirms reads, and
+/// <see cref="LeadershipTransfer"/> hands the leadership over.
 /// </summary>
 internal sealed class LeaderRole : Role
 {
     private readonly ProgressTracker followers;
     private readonly BatchBuilder nextBatch = new();
-    private readonly ReadIndexQueue reads;
+    private readonly HeartbeatRounds heartbeats;
+    private readonly LeadershipTransfer transfer;
     private readonly LogSender sender;
     private readonly HistoryWitness witness;
     private readonly LogIndex termStartIndex;
-    private int ticksSinceHeartbeat;
     private int ticksSinceQuorumCheck;
     private bool isTickOver;
-
-    // Whether the latest round of heartbeats went only to as many followers as a quorum needs.
-    private bool wasPartialRound;
-    private LeadershipTransfer? transfer;
 
     // The configuration that ends joint consensus; null if an earlier leader has begun the change.
     private ClusterConfiguration? afterJoint;
 
-    // Once this leader has asked the target of a transfer to campaign, this leader no longer uses its lease. So the target can campaign at
-    // any time, without waiting for the lease to expire.
-    private bool hasSentTimeoutNow;
-
     public LeaderRole(RaftState state, IRoleTransitions changes)
         : base(state, changes)
     {
-        reads = new ReadIndexQueue(state.Self);
         sender = new LogSender(state);
         followers = new ProgressTracker(state);
         witness = new HistoryWitness(state, followers);
+        transfer = new LeadershipTransfer(state, followers);
         followers.OnConfigurationChanged();
 
         // §6.4 and §3.6.2: a leader does not know how far the log is committed before it has committed an entry of its own term.
-        (termStartIndex, TermIdentity) = (state.Log.LastIndex.Next(), state.NewTermIdentity());
+        termStartIndex = state.Log.LastIndex.Next();
+        TermIdentity = state.NewTermIdentity();
+        heartbeats = new HeartbeatRounds(state, followers, termStartIndex);
         Append([TermHistory.FirstEntry(new EntryId(termStartIndex, state.Term), TermIdentity)]);
         foreach (var id in followers.ByNode.Keys)
         {
@@ -55,10 +50,10 @@ internal sealed class LeaderRole : Role
 
         foreach (var readId in state.LocalReads.Ids)
         {
-            reads.Add(new ReadRequester(NodeId.None, readId));
+            heartbeats.OnLocalRead(readId);
         }
 
-        BroadcastHeartbeat();
+        heartbeats.Broadcast();
     }
 
     public override RoleKind Kind => RoleKind.Leader;
@@ -68,11 +63,7 @@ internal sealed class LeaderRole : Role
     // Always true, because this server is the leader itself. A leader that loses its quorum soon steps down (§6.2).
     public override bool HasLeaderContact => true;
 
-    private bool IsOnlyVoter => State.Configuration is { IsJoint: false, Voters: [var only] } && only == State.Self;
-
     private bool HasCommittedInTerm => State.Log.CommitIndex >= termStartIndex;
-
-    private bool ConfirmsReads => HasCommittedInTerm && !State.HoldsReads();
 
     public IReadOnlyDictionary<NodeId, PeerProgress> Peers => followers.ByNode;
 
@@ -121,27 +112,13 @@ internal sealed class LeaderRole : Role
     /// Begins to hand the leadership to <paramref name="target"/>, or, if that is null, to the follower with the most entries (§3.10).
     /// Returns false if no server can take it.
     /// </summary>
-    public bool BeginTransfer(NodeId? target)
-    {
-        var chosen = target ?? followers.BestSuccessor();
-        if (chosen is not { } successor
-            || !followers.ByNode.TryGetValue(successor, out var progress)
-            || !State.Configuration.IsVoter(successor)
-            || !followers.HasDiskToLead(progress))
-        {
-            return false;
-        }
-
-        transfer = new LeadershipTransfer(successor);
-        SendTimeoutNowIfCaughtUp(progress);
-        return true;
-    }
+    public bool BeginTransfer(NodeId? target) => transfer.Begin(target);
 
     /// <summary>See <see cref="RaftCore.ChangeConfiguration"/>.</summary>
     public ConfigurationRefusal ChangeConfiguration(ConfigurationChange change, out string problem)
     {
         problem = "";
-        if (transfer is not null)
+        if (transfer.IsUnderWay)
         {
             return ConfigurationRefusal.Stopping;
         }
@@ -173,14 +150,11 @@ internal sealed class LeaderRole : Role
     }
 
     /// <summary>Whether the leader holds a valid lease, and so may serve a read without asking another server (§6.4.1).</summary>
-    public bool HoldsLease =>
-        ConfirmsReads && !hasSentTimeoutNow
-        && (IsOnlyVoter || (reads.LeaseStart is { } start && State.Now - start < followers.LeaseTime));
+    public bool HoldsLease => !transfer.HasSentTimeoutNow && heartbeats.HoldsLease;
 
     public override int TicksUntilDue =>
-        transfer is null && !followers.AnyDeparting && State.LocalReads.IsEmpty
-            && !followers.AnyAwaitsTick() && !(wasPartialRound && reads.RoundsInFlight > 0)
-            ? Math.Max(1, Math.Min(HeartbeatInterval - ticksSinceHeartbeat, State.Options.ElectionTicks - ticksSinceQuorumCheck))
+        !transfer.IsUnderWay && !followers.AnyDeparting && State.LocalReads.IsEmpty && !followers.AnyAwaitsTick()
+            ? Math.Max(1, Math.Min(heartbeats.TicksUntilDue, State.Options.ElectionTicks - ticksSinceQuorumCheck))
             : 1;
 
     public override void Tick()
@@ -205,39 +179,18 @@ internal sealed class LeaderRole : Role
             }
         }
 
-        if (transfer is not null && ++transfer.Ticks >= State.Options.ElectionTicks)
-        {
-            // §3.10: the target has not become leader in time, so this server continues to lead.
-            transfer = null;
-        }
-
-        if (transfer is { Sent: true } && transfer.Ticks % State.Options.HeartbeatTicks == 0)
-        {
-            // The target of the leadership transfer has not started an election, so the TimeoutNow message may have been lost.
-            State.Send(transfer.Target, new TimeoutNow(State.Term));
-        }
-
-        // Send heartbeats to all followers when the interval is over. Also do so if a round that went to only some followers is still
-        // unanswered, because those followers may have died.
-        if (++ticksSinceHeartbeat >= HeartbeatInterval || (wasPartialRound && reads.RoundsInFlight > 0))
-        {
-            BroadcastHeartbeat();
-        }
+        transfer.Tick();
+        heartbeats.Tick();
     }
 
     public override void OnPersisted() => AdvanceCommitIndex();
 
     public override void OnFlush()
     {
-        // Two concurrent rounds are enough to keep the network busy. Reads that arrive in the meantime share the next round.
-        if (reads.HasWaiting && ConfirmsReads && reads.RoundsInFlight < 2)
-        {
-            SendHeartbeats(reads.BeginRound(State.Log.CommitIndex, State.Now), toAll: false);
-        }
-
+        heartbeats.OnFlush();
         foreach (var (id, progress) in followers.All)
         {
-            if (isTickOver || transfer is not null || !progress.Deferral.TryDefer())
+            if (isTickOver || transfer.IsUnderWay || !progress.Deferral.TryDefer())
             {
                 sender.SendEntries(id, progress);
                 progress.Deferral.OnSent(isWholeLog: progress.NextIndex > State.Log.LastIndex);
@@ -254,17 +207,10 @@ internal sealed class LeaderRole : Role
         isTickOver = false;
     }
 
-    /// <summary>Records that clients of <paramref name="follower"/> are waiting for <paramref name="index"/> to be committed.</summary>
-    public void AwaitCommit(NodeId follower, LogIndex index)
-    {
-        if (followers.ByNode.TryGetValue(follower, out var progress))
-        {
-            progress.AwaitedCommit = LogIndex.Max(progress.AwaitedCommit, index);
-            progress.Deferral.Suspend();
-        }
-    }
+    /// <inheritdoc cref="ProgressTracker.AwaitCommit"/>
+    public void AwaitCommit(NodeId follower, LogIndex index) => followers.AwaitCommit(follower, index);
 
-    public override void OnReadRequested(long readId) => reads.Add(new ReadRequester(NodeId.None, readId));
+    public override void OnReadRequested(long readId) => heartbeats.OnLocalRead(readId);
 
     public override void OnPeerUnreachable(NodeId peer) => followers.OnUnreachable(peer);
 
@@ -321,7 +267,7 @@ internal sealed class LeaderRole : Role
             AdvanceCommitIndex();
         }
 
-        SendTimeoutNowIfCaughtUp(progress);
+        transfer.OnProgress(from, progress);
     }
 
     public override void On(NodeId from, AppendEntriesRejected message)
@@ -334,7 +280,7 @@ internal sealed class LeaderRole : Role
 
     public override void On(NodeId from, HeartbeatResponse message)
     {
-        if (message.Round > reads.Round)
+        if (message.Round > heartbeats.Round)
         {
             State.OnContradiction("this round has not begun");
             return;
@@ -351,8 +297,7 @@ internal sealed class LeaderRole : Role
         progress.AppliedIndex = LogIndex.Max(progress.AppliedIndex, message.AppliedIndex);
         progress.StateHash = message.StateHash;
         progress.OnHeartbeatAnswered();
-        reads.OnAnswer(from, message.Round);
-        ReleaseConfirmedReads();
+        heartbeats.OnAnswer(from, message.Round);
         if (progress is { State: ReplicationState.Replicate, EmptyAppendSent: false } && progress.MatchIndex < State.Log.LastIndex
             && (progress.IsPaused || progress.NextIndex > State.Log.LastIndex))
         {
@@ -366,19 +311,9 @@ internal sealed class LeaderRole : Role
 
     public override void On(NodeId from, ReadIndexRequest message)
     {
-        if (!TryRecordContact(from, out _))
+        if (TryRecordContact(from, out _))
         {
-            return;
-        }
-
-        var requester = new ReadRequester(from, message.ReadId);
-        if (ConfirmsReads && reads.IsConfirmedByRequest(from, State.Configuration))
-        {
-            Release(requester, State.Log.CommitIndex);
-        }
-        else
-        {
-            reads.Add(requester);
+            heartbeats.OnFollowerRead(from, message.ReadId);
         }
     }
 
@@ -404,11 +339,7 @@ internal sealed class LeaderRole : Role
             AwaitCommit(id, State.Log.LastIndex);
         }
 
-        // §3.10: only a voter can lead.
-        if (transfer is not null && !State.Configuration.IsVoter(transfer.Target))
-        {
-            transfer = null;
-        }
+        transfer.OnConfigurationChanged();
     }
 
     private ProposalRefusal? RefusalOf(Proposal proposal, long bytesBefore)
@@ -419,7 +350,7 @@ internal sealed class LeaderRole : Role
         }
 
         // A successor wins its election only with the whole log, so the log must stop growing.
-        if (transfer is not null || !State.Configuration.IsVoter(State.Self))
+        if (transfer.IsUnderWay || !State.Configuration.IsVoter(State.Self))
         {
             return ProposalRefusal.Stopping;
         }
@@ -429,74 +360,6 @@ internal sealed class LeaderRole : Role
         var waiting = State.Log.UnappliedBytes + bytesBefore;
         var tooMuch = waiting > State.Options.MaxUncommittedBytes / 2 && waiting + size > State.Options.MaxUncommittedBytes;
         return tooMuch ? ProposalRefusal.Busy : null;
-    }
-
-    /// <summary>
-    /// The number of ticks between two heartbeats. Heartbeats and their answers cause most wake-ups of an idle leader, so the leader sends
-    /// as few heartbeats as possible. If the cluster is idle and healthy, two heartbeats per lease period are enough. They keep the lease
-    /// alive, and they also prevent elections, because the followers' election timeout is longer than the lease. Heartbeats are more
-    /// frequent if an answer is missing. They are also more frequent if a server's disk accepts no writes, because the answers tell the
-    /// leader which servers can still write.
-    /// </summary>
-    private int HeartbeatInterval =>
-        reads.RoundsInFlight <= 1 && State.CanPersist && followers.AreAllCaughtUp
-            ? Math.Max(State.Options.HeartbeatTicks, (int)(followers.LeaseTime / (2 * State.Options.TickInterval)))
-            : State.Options.HeartbeatTicks;
-
-    private void BroadcastHeartbeat()
-    {
-        // With SharesHeartbeats, align the counter to the node's clock, so that all groups of this node send their heartbeats at the same
-        // moments. The next heartbeat may then come early.
-        ticksSinceHeartbeat = State.Options.SharesHeartbeats
-            ? (int)(State.Now.Ticks / State.Options.TickInterval.Ticks % HeartbeatInterval)
-            : 0;
-
-        // Before an entry of this term is committed, the commit index may be too low for reads. So the reads wait for a
-        // later round (§6.4, step 1).
-        var round = ConfirmsReads || !reads.HasWaiting ? reads.BeginRound(State.Log.CommitIndex, State.Now) : reads.Round;
-        SendHeartbeats(round, toAll: true);
-    }
-
-    /// <param name="round">The number of this round of heartbeats. The followers repeat the number in their answers.</param>
-    /// <param name="toAll">
-    /// If false, the round only confirms reads, and heartbeats go to just enough followers to form a quorum with the leader. Under load,
-    /// nearly all heartbeats are for reads. If every follower got them, answering them would be most of a follower's work.
-    /// </param>
-    private void SendHeartbeats(long round, bool toAll)
-    {
-        wasPartialRound = !toAll;
-        foreach (var (id, progress) in followers.All)
-        {
-            if (toAll || reads.NeedsHeartbeat(id, State.Configuration))
-            {
-                var commit = progress.CommitToAnnounce(State.Log.CommitIndex);
-                progress.CommitSent = LogIndex.Max(progress.CommitSent, commit);
-                State.Send(id, new HeartbeatRequest(State.Term, commit, round, State.StateHashes.Latest));
-            }
-        }
-
-        ReleaseConfirmedReads();
-    }
-
-    private void ReleaseConfirmedReads()
-    {
-        foreach (var (requester, readIndex) in reads.TakeConfirmed(State.Configuration))
-        {
-            Release(requester, readIndex);
-        }
-    }
-
-    private void Release(ReadRequester requester, LogIndex readIndex)
-    {
-        if (!requester.From.IsNone)
-        {
-            AwaitCommit(requester.From, readIndex);
-            State.Send(requester.From, new ReadIndexResponse(State.Term, requester.ReadId, readIndex, Confirmed: true));
-        }
-        else if (State.LocalReads.Remove(requester.ReadId))
-        {
-            State.Confirm(new ConfirmedRead(requester.ReadId, readIndex));
-        }
     }
 
     private void AdvanceCommitIndex()
@@ -592,28 +455,5 @@ internal sealed class LeaderRole : Role
 
         progress.OnContact();
         return true;
-    }
-
-    private void SendTimeoutNowIfCaughtUp(PeerProgress progress)
-    {
-        if (transfer is { Sent: false }
-            && ReferenceEquals(followers.ByNode[transfer.Target], progress)
-            && progress.MatchIndex == State.Log.LastIndex)
-        {
-            // The target must now sync its vote. If this leader gave up and appended entries meanwhile, the target would lose.
-            transfer.Ticks = 0;
-            transfer.Sent = true;
-            hasSentTimeoutNow = true;
-            State.Send(transfer.Target, new TimeoutNow(State.Term));
-        }
-    }
-
-    private sealed class LeadershipTransfer(NodeId target)
-    {
-        public NodeId Target { get; } = target;
-
-        public bool Sent { get; set; }
-
-        public int Ticks { get; set; }
     }
 }

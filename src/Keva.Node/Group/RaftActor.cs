@@ -3,21 +3,18 @@ using Keva.Journal;
 using Keva.Node.Base;
 using Keva.Node.Contracts;
 using Keva.Node.Contracts.Messages;
-using Keva.Node.Contracts.Statistics;
 using Keva.Node.Group.Capacity;
 using Keva.Node.Group.Consensus;
 using Keva.Node.Group.FailureDetection;
 using Keva.Node.Group.Handover;
 using Keva.Node.Group.Quarantines;
 using Keva.Node.Group.Upgrades;
-using Keva.Node.Health.Fitness;
 using Keva.Node.Memory;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 using Keva.Store.Commands;
-using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Group;
 
@@ -36,14 +33,13 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
     private readonly RaftOptions options;
     private readonly RaftDriver driver;
     private readonly RaftActorPorts ports;
-    private readonly ClusterViewBuilder views;
-    private readonly VersionFloor floor;
+    private readonly StatusPublisher status;
+    private readonly LogBudget logBudget;
     private readonly IAutopilot autopilot;
     private readonly IOrderlyStop stop;
     private readonly WriteAdmission admission;
     private readonly RevisionStamper stamper;
     private readonly SuspendDetector suspendDetector;
-    private readonly HealthMonitor health;
     private readonly JournalMonitor journal;
     private readonly LeaderHandover handover;
     private readonly QuarantineMonitor quarantine;
@@ -53,13 +49,8 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
     private IReadOnlyList<GossipPeer> candidates = [];
     private ActorClusterView? actorCluster;
     private long lastChange;
-    private LogIndex checkpoint;
-    private long dataBytesAtCheckpoint;
     private int wantedCommands = CommandVersions.Automatic;
-    private Leadership leadership;
-    private Leadership reportedContact;
     private IActorRef? stopRequester;
-    private int ticksSinceView;
     private int snapshotTransfers;
     private bool flushScheduled;
 
@@ -72,8 +63,6 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
         this.collaborators = collaborators;
         options = setup.Options;
         var server = setup.Server;
-        health = new HealthMonitor(setup.Self);
-
         var core = new RaftCore(options, setup.Self, server.HardState, server.Log, server.Configuration, setup.Random)
         {
             IsLastResort = IsLastResort,
@@ -81,9 +70,9 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
             DemotesVoters = setup.Group == GroupId.Zero,
             CommittedBeforeStart = setup.Quarantine.Commits.Find(setup.Group),
         };
-        floor = new VersionFloor(setup.Group, core, connected, setup.Now(), setup.Logger);
+        var floor = new VersionFloor(setup.Group, core, connected, setup.Now(), setup.Logger);
         quarantine = new QuarantineMonitor(setup.Quarantine, setup.Group, core);
-        ShareVerdict();
+        quarantine.ShareVerdict();
         ports = new RaftActorPorts(collaborators, Self, core.Log, OnChangeEnded) { Complete = Complete };
         stamper = new RevisionStamper(setup.Revisions, connected, Send);
         stamper.Recover(core.Log);
@@ -97,9 +86,10 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
             CheckChange = CheckChange,
         };
         setup.Observer?.OnConsensusStarted(driver);
-        handover = new LeaderHandover(core, setup, health, ports);
         admission = new WriteAdmission(driver, ports, setup, floor, journal);
-        views = new ClusterViewBuilder(setup.Identity, core, floor, setup.Now) { Capacity = admission.Capacity };
+        status = new StatusPublisher(setup, driver, ports, floor, journal, admission, quarantine, connected);
+        handover = new LeaderHandover(core, setup, status.Health, ports);
+        logBudget = new LogBudget(driver, options, setup.Memory);
         var now = setup.Now();
         ticks = new TickCounter(
             options.TickInterval, options.SharesHeartbeats ? new TimeSpan(now.Ticks - (now.Ticks % options.TickInterval.Ticks)) : now);
@@ -173,7 +163,7 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
             case VictimsFound message: admission.OnVictimsFound(message); break;
             case JournalStalled message: OnJournalStatus(message.Problem); break;
             case JournalResumed: OnJournalStatus(problem: null); break;
-            case CheckpointAdvanced message: OnCheckpoint(message.Index); break;
+            case CheckpointAdvanced message: logBudget.OnCheckpoint(message.Index); break;
             case PeerConnected message: stamper.OnConnected(connected[message.Peer] = message); break;
             case PeerDisconnected message: OnPeerDisconnected(message); break;
             case SnapshotOpened message: driver.OnSnapshotOpened(message.Peer, message.Snapshot); break;
@@ -194,10 +184,10 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
     }
 
     // A new leader takes its time from its own clock, and keys expire by that time.
-    private bool IsLastResort(NodeId member) => health.IsClockOff(member) || handover.HasFitterRival(member) || IsStopping(member);
+    private bool IsLastResort(NodeId member) => status.Health.IsClockOff(member) || handover.HasFitterRival(member) || IsStopping(member);
 
     private bool IsStopping(NodeId member) =>
-        member == setup.Self ? stop.IsAnnounced(setup.Now()) : health.IsStopping(member, setup.Now());
+        member == setup.Self ? stop.IsAnnounced(setup.Now()) : status.Health.IsStopping(member, setup.Now());
 
     private bool IsNeededBySpace(NodeId member) => setup.Guard?.IsNeeded(driver, member) == true;
 
@@ -205,11 +195,17 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
 
     private ChangeVeto? CheckChange(ConfigurationChange change) => setup.Guard?.CheckChange(driver, change);
 
-    private void OnSnapshotAbandoned(NodeId peer, string reason) => NodeLog.SnapshotAbandoned(setup.Logger, views.NameOf(peer), reason);
+    private void OnSnapshotAbandoned(NodeId peer, string reason) => NodeLog.SnapshotAbandoned(setup.Logger, status.NameOf(peer), reason);
 
-    private void OnSnapshotOutdated(NodeId peer) => NodeLog.SnapshotOutdated(setup.Logger, views.NameOf(peer));
+    private void OnSnapshotOutdated(NodeId peer) => NodeLog.SnapshotOutdated(setup.Logger, status.NameOf(peer));
 
-    private void ShareVerdict() => ticksSinceView = quarantine.ShareVerdict() ? options.HeartbeatTicks : ticksSinceView;
+    private void ShareVerdict()
+    {
+        if (quarantine.ShareVerdict())
+        {
+            status.PublishWithNextFlush();
+        }
+    }
 
     private void OnApplied(EntriesApplied message)
     {
@@ -220,7 +216,7 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
     private void OnActorClusterSeen(ActorClusterSeen message)
     {
         actorCluster = message.View;
-        ReportLeader();
+        status.ReportLeader();
     }
 
     // If no message is waiting, flush at once. Otherwise the actor would schedule each flush by sending itself a message, which on an idle
@@ -249,45 +245,27 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
     private void OnFlush()
     {
         flushScheduled = false;
-        var isViewDue = ticksSinceView >= options.HeartbeatTicks;
-        if (isViewDue)
+        if (status.IsDue)
         {
             CheckJournal();
             RunAutopilot();
-            UpdateLogShare();
+            logBudget.Update();
         }
 
         admission.Flush();
         SnapshotWindows.Count(ref snapshotTransfers, driver.SnapshotTransfers);
-        var now = new Leadership(driver.Core.Term, driver.Core.Leader);
-        if (now != leadership)
+        status.CheckLeadership();
+        if (actorCluster is not null)
         {
-            NodeLog.LeadershipChanged(setup.Logger, now.Term.Value, views.NameOf(now.Leader), driver.Core.Role.ToString());
-            leadership = now;
-            isViewDue = true;
+            status.ReportLeader();
         }
 
-        ReportLeader();
-
-        if (isViewDue)
+        if (status.IsDue)
         {
             PublishView();
         }
 
         ArmTimer();
-    }
-
-    // Reports the Raft leader to the membership actor. That actor uses this information only to manage the Akka cluster. A node may hear
-    // the leader, but be unable to reply because it cannot store the new term on its disk. The leader will then remove the node from the
-    // Akka cluster, just as if the node were cut off. So in that case, this method reports that there is no leader.
-    private void ReportLeader()
-    {
-        var contact = driver.IsHeard ? leadership : leadership with { Leader = NodeId.None };
-        if (actorCluster is not null && contact != reportedContact)
-        {
-            reportedContact = contact;
-            collaborators.Membership.Tell(new LeadershipChanged(contact));
-        }
     }
 
     // Runs the Raft ticks that have become due. This happens before each input, so that Raft's clock is up to date when it handles the
@@ -310,10 +288,8 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
 
     private void ArmTimer()
     {
-        // The view of the cluster must be published regularly. Usually the flush after a heartbeat publishes it. The timer has to wake the
-        // node for this purpose only if there are no heartbeats.
         var isUrgent = stopRequester is not null || admission.IsWaiting || handover.IsUrgent;
-        ticks.Schedule(isUrgent ? 1 : Math.Min(driver.TicksUntilDue, options.ElectionTicks - ticksSinceView));
+        ticks.Schedule(isUrgent ? 1 : Math.Min(driver.TicksUntilDue, status.TicksUntilOverdue));
 
         // Only move the timer to an earlier time. A timer that fires too early does no harm, and costs less than resetting the timer for
         // each message.
@@ -323,29 +299,6 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
             armedFor = ticks.ScheduledFor;
             Timers.StartSingleTimer(TickDue.Instance, TickDue.Instance, wait > TimeSpan.Zero ? wait : TimeSpan.Zero);
         }
-    }
-
-    private void OnCheckpoint(LogIndex index)
-    {
-        checkpoint = index;
-        dataBytesAtCheckpoint = setup.Memory.UsedBytes;
-        driver.LogShare = ComputeLogShare();
-        driver.OnCheckpoint(checkpoint);
-    }
-
-    // If the node has gained another group, this group gives up a part of its log.
-    private void UpdateLogShare()
-    {
-        if (ComputeLogShare() != driver.LogShare)
-        {
-            OnCheckpoint(checkpoint);
-        }
-    }
-
-    private LogShare ComputeLogShare()
-    {
-        var node = setup.Memory.Node;
-        return LogShare.Of(options.RetainedLogBytes, node.Budgets.FollowerLogBytes, node.GroupCount, dataBytesAtCheckpoint);
     }
 
     private void OnJournalStatus(StorageProblem? problem)
@@ -378,13 +331,8 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
             return;
         }
 
-        admission.Capacity.OnReport(message.From, message.Message, driver.Core.Leader, setup.Now());
-        if (health.TryHandle(message.From, message.Message, setup.Now()))
+        if (status.TryHandle(message.From, message.Message))
         {
-            // The leader's report makes a starting node ready. The other members must show that report just as soon. A stopping member
-            // waits for the leader's decision about its vote.
-            var isUrgent = message.Message is HealthReport or ConditionReport { IsStopping: true };
-            ticksSinceView = isUrgent ? options.HeartbeatTicks : ticksSinceView;
             return;
         }
 
@@ -392,13 +340,8 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
             && !forwarded.Proposals.All(proposal => CommandCodec.IsWellFormed(proposal.Payload)))
         {
             // If a malformed command got into the log, every node that applies it would stop.
-            NodeLog.MalformedProposals(setup.Logger, views.NameOf(message.From));
+            NodeLog.MalformedProposals(setup.Logger, status.NameOf(message.From));
             return;
-        }
-
-        if (message.Message is AppendEntriesRequest or HeartbeatRequest)
-        {
-            views.OnLeaderContact();
         }
 
         Receive(message.From, message.Message);
@@ -408,7 +351,6 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
     {
         switch (received)
         {
-            case QuarantineNotice message: quarantine.OnNotice(from, message, setup.Now()); break;
             case ForwardProposals message: admission.Submit(new Submission(from, message.Term, message.Proposals)); break;
             case ForwardBarrier message: admission.Submit(new Submission(from, message.Term, []) { Barrier = message }); break;
             case ForwardRefused { Reason: ProposalRefusal.StoreFull } message: ports.NotifyClients(message); break;
@@ -441,13 +383,13 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
         driver.OnPeerUnreachable(message.Peer);
 
         // Publish the loss with the next flush. Otherwise another member could get the stop permit, although the cluster now needs it.
-        ticksSinceView = options.HeartbeatTicks;
+        status.PublishWithNextFlush();
     }
 
     private void OnPeersChanged(PeersChanged message)
     {
         ports.Peers = message.Actors;
-        views.Addresses = message.Addresses;
+        status.OnAddresses(message.Addresses);
         PublishView();
     }
 
@@ -479,7 +421,7 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
         suspendDetector.Check();
         admission.CheckForSleep();
         handover.Tick(setup.Now());
-        ticksSinceView++;
+        status.Tick();
         if (stopRequester is null)
         {
             return;
@@ -498,7 +440,7 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
     {
         if (autopilot.Decide(connected, candidates, actorCluster, wantedCommands, setup.Now()) is { } change)
         {
-            NodeLog.MembersChanging(setup.Logger, views.Describe(change));
+            NodeLog.MembersChanging(setup.Logger, status.Describe(change));
         }
     }
 
@@ -509,41 +451,7 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
         PublishView();
     }
 
-    private void PublishView()
-    {
-        ticksSinceView = 0;
-        CheckHealth();
-        floor.Report();
-        quarantine.Check(connected.Keys, setup.Now(), Send);
-        var view = views.Build(driver, connected, candidates, actorCluster, quarantine.AddTo(health.Current, setup.Now()), wantedCommands);
-        collaborators.Gateway.Tell(view with { LogTime = health.Time }, Self);
-    }
-
-    private void CheckHealth()
-    {
-        var core = driver.Core;
-        var measurements = new HealthMeasurements(
-            core.Configuration,
-            new Leadership(core.Term, core.Leader),
-            driver.DurableTerm,
-            core.Followers.ToArray(),
-            core.Log.LastIndex,
-            journal.Check(),
-            connected.ContainsKey,
-            id => candidates.Any(peer => peer.Node == id && peer.Status == Serf.MemberStatus.Failed),
-            setup.Now())
-        {
-            LogTime = driver.IsLeader ? admission.Clock.NowIn(core.Term) : 0,
-            WallClock = setup.Clock.GetUtcNow(),
-            FitnessOf = setup.Fitness.Of,
-            IsStopping = stop.IsAnnounced(setup.Now()),
-            AddCapacity = admission.Capacity.AddTo,
-        };
-        admission.Capacity.OnLeader(core.Leader, measurements.Now);
-        admission.Capacity.OnProgress(core.LeaderCommitIndex, driver.AppliedIndex);
-        admission.Capacity.Refresh(core.Configuration, driver.IsLeader, measurements.Now);
-        health.Check(measurements, Send);
-    }
+    private void PublishView() => status.Publish(candidates, actorCluster, wantedCommands, stop.IsAnnounced(setup.Now()));
 
     private sealed record TickDue
     {
@@ -554,55 +462,4 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
     {
         public static readonly Flush Instance = new();
     }
-}
-
-/// <summary>The settings and dependencies of a <see cref="RaftActor"/>.</summary>
-/// <param name="Identity">This node and its cluster, for the view of the cluster.</param>
-/// <param name="Membership">The rules by which the leader adds and removes members.</param>
-/// <param name="Server">The state that was loaded from the disk.</param>
-/// <param name="Random">The source of random election timeouts.</param>
-/// <param name="Now">Returns the monotonic time.</param>
-/// <param name="Clock">The time of day, for records that expire.</param>
-/// <param name="Observer">Inspects the driver, for example in the simulator; may be null.</param>
-internal sealed record RaftActorSetup(
-    ClusterIdentity Identity,
-    RaftOptions Options,
-    IMembershipRules Membership,
-    RecoveredServer Server,
-    Random Random,
-    Func<TimeSpan> Now,
-    TimeProvider Clock,
-    ILogger Logger,
-    INodeObserver? Observer = null)
-{
-    public NodeId Self => Identity.Self;
-
-    /// <summary>The Raft group that this actor runs.</summary>
-    public GroupId Group { get; init; }
-
-    /// <summary>Its timestamps also count the time in which the machine sleeps.</summary>
-    internal TimeProvider BootClock { get; init; } = Clock;
-
-    /// <summary>Returns how long the journal's current disk operation has lasted.</summary>
-    public Func<TimeSpan> JournalBusyFor { get; init; } = () => TimeSpan.Zero;
-
-    /// <inheritdoc cref="JournalStatistics.StalledBy"/>
-    internal Func<StorageProblemKind?> JournalStalledBy { get; init; } = static () => null;
-
-    /// <inheritdoc cref="StoreStatistics.IsWatched"/>
-    internal Func<bool> IsWatched { get; init; } = static () => false;
-
-    /// <summary>Protects the spaces; null in the group of a space.</summary>
-    internal IPlacementGuard? Guard { get; init; }
-
-    /// <summary>How fit the members are to lead.</summary>
-    internal NodeFitness Fitness { get; init; } = new(Identity.Self, Now);
-
-    internal NodeQuarantine Quarantine { get; init; } = NodeQuarantine.InMemory();
-
-    /// <summary>The node's counter of revisions.</summary>
-    internal RevisionClock Revisions { get; init; } = new(Clock);
-
-    /// <summary>The group's part of the node's memory.</summary>
-    internal NodeMemory.Account Memory { get; init; } = NodeMemory.Account.Standalone();
 }

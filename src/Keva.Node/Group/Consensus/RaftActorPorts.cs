@@ -40,6 +40,10 @@ internal sealed class RaftActorPorts(
 
     public void Apply(EntryBatch entries) => actors.Store.Tell(new ApplyEntries(entries) { Terms = log.Terms }, self);
 
+    public void Publish(ViewPublished view) => actors.Gateway.Tell(view, self);
+
+    public void ReportLeader(Leadership leadership) => actors.Membership.Tell(new LeadershipChanged(leadership), self);
+
     public void AskStore(object request) => actors.Store.Tell(request, self);
 
     public void NotifyClients(ForwardRefused refusal) =>

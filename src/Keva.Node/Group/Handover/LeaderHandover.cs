@@ -1,4 +1,5 @@
 using Keva.Node.Base;
+using Keva.Node.Group.Consensus;
 using Keva.Node.Group.FailureDetection;
 using Keva.Node.Health;
 using Keva.Node.Health.Fitness;

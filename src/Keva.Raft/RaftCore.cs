@@ -25,11 +25,19 @@ internal sealed class RaftCore : IRoleTransitions
     /// The configuration at the start of the recovered log. Later configurations are entries in that log.
     /// </param>
     /// <param name="random">Chooses election timeouts.</param>
-    public RaftCore(RaftOptions options, NodeId self, HardState hardState, RaftLog log, ClusterConfiguration configuration, Random random)
+    /// <param name="policy">Answers the questions that only the core's owner can answer.</param>
+    public RaftCore(
+        RaftOptions options,
+        NodeId self,
+        HardState hardState,
+        RaftLog log,
+        ClusterConfiguration configuration,
+        Random random,
+        RaftPolicy policy)
     {
         Invariant.Check(!self.IsNone, "a server has an id");
         Invariant.Check(log.LastEntry.Term <= hardState.Term, "no entry has a later term than its server");
-        state = new RaftState(options, self, hardState, log, configuration, random);
+        state = new RaftState(options, self, hardState, log, configuration, random, policy);
         role = new FollowerRole(state, this);
     }
 
@@ -261,11 +269,8 @@ internal sealed class RaftCore : IRoleTransitions
     /// <summary>The index of the log entry that has set <see cref="Configuration"/>.</summary>
     internal LogIndex ConfigurationIndex => state.Configurations.LatestIndex;
 
-    /// <inheritdoc cref="RaftState.IsLastResort"/>
-    internal Func<NodeId, bool> IsLastResort { get => state.IsLastResort; init => state.IsLastResort = value; }
-
-    /// <inheritdoc cref="RaftState.HoldsReads"/>
-    internal Func<bool> HoldsReads { get => state.HoldsReads; init => state.HoldsReads = value; }
+    /// <inheritdoc cref="RaftPolicy.IsLastResort"/>
+    internal bool IsLastResort(NodeId follower) => state.IsLastResort(follower);
 
     /// <inheritdoc cref="RaftState.DemotesVoters"/>
     internal bool DemotesVoters { get => state.DemotesVoters; init => state.DemotesVoters = value; }

@@ -21,10 +21,19 @@ internal sealed class RaftState
     private long probes;
 
     /// <param name="configuration">The configuration at the start of <paramref name="log"/>.</param>
-    public RaftState(RaftOptions options, NodeId self, HardState hardState, RaftLog log, ClusterConfiguration configuration, Random random)
+    public RaftState(
+        RaftOptions options,
+        NodeId self,
+        HardState hardState,
+        RaftLog log,
+        ClusterConfiguration configuration,
+        Random random,
+        RaftPolicy policy)
     {
         options.Validate();
         Options = options;
+        IsLastResort = policy.IsLastResort;
+        HoldsReads = policy.HoldsReads;
         Self = self;
         HardState = hardState;
         takenHardState = hardState;
@@ -94,11 +103,11 @@ internal sealed class RaftState
     /// <summary>Whether this server can expect its next vote to reach the disk.</summary>
     public bool CanStoreVote => CanPersist || UsesReserve;
 
-    /// <summary>Says whether a follower should take over the leadership only if no other follower can.</summary>
-    public Func<NodeId, bool> IsLastResort { get; set; } = static _ => false;
+    /// <inheritdoc cref="RaftPolicy.IsLastResort"/>
+    public Func<NodeId, bool> IsLastResort { get; }
 
-    /// <summary>Says whether a leader must not confirm reads yet, because its state machine first needs more entries.</summary>
-    public Func<bool> HoldsReads { get; set; } = static () => false;
+    /// <inheritdoc cref="RaftPolicy.HoldsReads"/>
+    public Func<bool> HoldsReads { get; }
 
     /// <summary>Whether the leaders of this group turn voters into learners. If not, a change always removes its outgoing voters.</summary>
     public bool DemotesVoters { get; set; }

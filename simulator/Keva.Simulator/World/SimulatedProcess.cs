@@ -372,11 +372,7 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
         AnswerTimeout = Timeout.InfiniteTimeSpan,
         Random = cluster.Random.ForkRandom(),
         NewId = () => (ulong)cluster.FeatureRandom.NextId(),
-        Journal = new JournalPlugin("the journal", KevaJournalActor.PropsOver(OpenJournal))
-        {
-            BusyFor = () => journal?.Statistics.BusyFor ?? TimeSpan.Zero,
-            Statistics = () => journal?.Statistics ?? default,
-        },
+        Journal = new JournalPlugin("the journal", KevaJournalActor.PropsOver(OpenJournal), () => journal?.Statistics ?? default),
         Checkpoints = checkpoints,
         SpaceCheckpoints = spaces,
         Identities = Machine.Identity.Open(cluster.After, IdentityProblem, () => IsEnded),
@@ -386,6 +382,7 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
         Backups = new SimulatedBackupStorage(this),
         ReadDesiredState = () => Machine.Supervisor!.ReadDesiredState(),
         Memory = Memory,
+        CollectGarbage = static () => { },
         Network = Network,
         Links = Network,
         Gossip = Gossip,

@@ -8,6 +8,4 @@ internal sealed record HistoryFiles(string Quarantine, string Committed, Func<st
 {
     public const string QuarantineName = "quarantine";
     public const string CommittedName = "committed";
-
-    public static HistoryFiles None { get; } = new("", "", static _ => true);
 }

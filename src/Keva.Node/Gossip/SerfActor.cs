@@ -382,7 +382,7 @@ internal sealed class SerfActor : ReceiveActor, IWithTimers
         switch (output)
         {
             case MemberPinged pinged:
-                setup.Statistics.RoundTripMeasured?.Invoke(pinged.Name, pinged.RoundTrip);
+                setup.Statistics.RecordRoundTrip(pinged.Name, pinged.RoundTrip);
                 break;
             case MemberChanged { Kind: MemberEventKind.Joined, Member: var member }:
                 setup.Statistics.ForeignSeeds.Forget(member.Address.ToString());

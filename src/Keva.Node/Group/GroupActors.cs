@@ -19,7 +19,7 @@ internal sealed record GroupActors(IActorRef Consensus, IActorRef Store, IActorR
     /// <param name="parent">The actor that stops the node if one of the group's actors fails.</param>
     /// <param name="consensus">The settings and dependencies of the consensus.</param>
     /// <param name="state">The settings and dependencies of the store.</param>
-    /// <param name="snapshotChunkBytes">The size of a snapshot's chunks.</param>
+    /// <param name="groups">What all groups of the node have in common.</param>
     /// <param name="journal">The actor that stores the logs of all groups.</param>
     /// <param name="gateway">The actor that passes on clients' requests to this group.</param>
     /// <param name="membership">The actor that is notified of the group's members.</param>
@@ -27,7 +27,7 @@ internal sealed record GroupActors(IActorRef Consensus, IActorRef Store, IActorR
         IActorRefFactory parent,
         RaftActorSetup consensus,
         StoreActorSetup state,
-        int snapshotChunkBytes,
+        GroupSetup groups,
         IActorRef journal,
         IActorRef gateway,
         IActorRef membership)
@@ -36,10 +36,11 @@ internal sealed record GroupActors(IActorRef Consensus, IActorRef Store, IActorR
         var watching = parent.ActorOf(
             ActorProps.Create(() => new KeyWatchActor(state.HistoryBytes, state.Statistics) { MaxWatchers = maxWatchers }), "watching");
         var store = parent.ActorOf(ActorProps.Create(() => new StoreActor(state, gateway, watching)), "store");
-        var snapshots = parent.ActorOf(ActorProps.Create(() => new SnapshotActor(state.Checkpoints, store, snapshotChunkBytes, state.Logger)
+        var chunkBytes = groups.SnapshotChunkBytes;
+        var snapshots = parent.ActorOf(ActorProps.Create(() => new SnapshotActor(state.Checkpoints, store, chunkBytes, state.Logger)
         {
             NeedsLatest = consensus.Group != GroupId.Zero,
-            BeforeLoad = state.Memory.Node.StateDropped,
+            CollectGarbage = groups.CollectGarbage,
         }), "snapshots");
         var collaborators = new RaftCollaborators(journal, store, snapshots, gateway, membership);
         var raft = parent.ActorOf(ActorProps.Create(() => new RaftActor(consensus, collaborators)), "raft");

@@ -147,7 +147,7 @@ internal sealed class GroupHost : IDisposable
         // The list would keep its entries in memory after the log is trimmed.
         Log = null;
         Checkpoint = null;
-        Actors = GroupActors.Start(parent, raft, state, setup.SnapshotChunkBytes, journal, Gateway, members.Listener);
+        Actors = GroupActors.Start(parent, raft, state, setup, journal, Gateway, members.Listener);
         watched = new WatchedReplica(
             () => views.Current.Leader == identity.Self,
             [new(Actors.Store, () => statistics.Store.Steps), new(Gateway, () => statistics.Gateway.Received)]);

@@ -26,21 +26,24 @@ internal sealed record GroupSetup(
     ILogger Logger)
 {
     /// <summary>The statistics of group 0's gateway, which cover all groups.</summary>
-    public GatewayStatistics? Requests { get; init; }
+    public required GatewayStatistics Requests { get; init; }
 
     /// <inheritdoc cref="JournalStatistics.StalledBy"/>
-    public Func<StorageProblemKind?> JournalStalledBy { get; init; } = static () => null;
+    public required Func<StorageProblemKind?> JournalStalledBy { get; init; }
 
-    public NodeQuarantine Quarantine { get; init; } = NodeQuarantine.InMemory();
+    public required NodeQuarantine Quarantine { get; init; }
 
-    public RevisionClock Revisions { get; init; } = new(Clock);
+    public required RevisionClock Revisions { get; init; }
 
-    public ChangeFeeds Feeds { get; init; } = new(Memory, Clock);
+    public required ChangeFeeds Feeds { get; init; }
 
     /// <summary>Its timestamps also count the time in which the machine sleeps.</summary>
-    public TimeProvider BootClock { get; init; } = Clock;
+    public required TimeProvider BootClock { get; init; }
 
     public required NodeFitness Fitness { get; init; }
+
+    /// <summary>Called on a background thread after a group has given up its state, and before the group loads another state.</summary>
+    public required Action CollectGarbage { get; init; }
 
     /// <summary>The monotonic time.</summary>
     public TimeSpan Now() => Clock.GetElapsedTime(0);

@@ -63,10 +63,9 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
         this.collaborators = collaborators;
         options = setup.Options;
         var server = setup.Server;
-        var core = new RaftCore(options, setup.Self, server.HardState, server.Log, server.Configuration, setup.Random)
+        var policy = new RaftPolicy(IsLastResort, HoldsReads);
+        var core = new RaftCore(options, setup.Self, server.HardState, server.Log, server.Configuration, setup.Random, policy)
         {
-            IsLastResort = IsLastResort,
-            HoldsReads = HoldsReads,
             DemotesVoters = setup.Group == GroupId.Zero,
             CommittedBeforeStart = setup.Quarantine.Commits.Find(setup.Group),
         };
@@ -77,14 +76,9 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
         stamper = new RevisionStamper(setup.Revisions, connected, Send);
         stamper.Recover(core.Log);
         journal = new JournalMonitor(setup.JournalBusyFor, setup.JournalStalledBy);
-        driver = new RaftDriver(setup.Group, options, core, ports.AsPorts(), server.Reset)
-        {
-            PrefaceOf = stamper.PrefaceOf,
-            SnapshotWindow = () => SnapshotWindows.BytesPerTransfer,
-            SnapshotAbandoned = OnSnapshotAbandoned,
-            SnapshotOutdated = OnSnapshotOutdated,
-            CheckChange = CheckChange,
-        };
+        var callbacks = new DriverCallbacks(
+            stamper.PrefaceOf, CheckChange, () => SnapshotWindows.BytesPerTransfer, OnSnapshotAbandoned, OnSnapshotOutdated);
+        driver = new RaftDriver(setup.Group, options, core, ports.AsPorts(), callbacks, server.Reset);
         setup.Observer?.OnConsensusStarted(driver);
         admission = new WriteAdmission(driver, ports, setup, floor, journal);
         status = new StatusPublisher(setup, driver, ports, floor, journal, admission, quarantine, connected);

@@ -46,19 +46,19 @@ internal sealed record StoreActorSetup(
     TimeProvider Clock,
     ILogger Logger,
     StoreStatistics Statistics,
-    INodeObserver? Observer = null)
+    INodeObserver? Observer)
 {
     /// <summary>
     /// Called with the table of spaces (key prefixes with their own Raft groups) when the actor starts, and after each change of the table.
     /// The call comes before any client hears of the change.
     /// </summary>
-    public Action<SpaceTable> ShowSpaces { get; init; } = static _ => { };
+    public required Action<SpaceTable> ShowSpaces { get; init; }
 
     /// <summary>The node's counter of revisions.</summary>
-    internal RevisionClock Revisions { get; init; } = new(Clock);
+    public required RevisionClock Revisions { get; init; }
 
     /// <summary>The group's part of the node's memory.</summary>
-    internal NodeMemory.Account Memory { get; init; } = NodeMemory.Account.Standalone();
+    public required NodeMemory.Account Memory { get; init; }
 
     /// <summary>Gets the changes for backup directories; null if the store runs without a node.</summary>
     internal ChangeFeed? Feed { get; init; }
@@ -161,7 +161,7 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         var self = Self;
-        memory.RequestCheckpoint = () => self.Tell(CheckpointWanted.Instance, ActorRefs.NoSender);
+        memory.CheckpointWanted += () => self.Tell(CheckpointWanted.Instance, ActorRefs.NoSender);
         gateway.Tell(new CommandsApplied(LastApplied, []));
         Timers.StartPeriodicTimer("checkpoint", CheckpointTick.Instance, checkpoints.TickInterval, checkpoints.TickInterval);
         ScheduleEvictableCount();

@@ -1,5 +1,8 @@
+using System.Net;
 using Keva.Journal.Directories;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gossip;
+using Keva.Node.Gossip.Sockets;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Security;
 using Keva.Node.Security.Admission;
@@ -19,6 +22,8 @@ internal sealed class NodeFoundation(
     WorkingDirectory directory,
     NodeJournal journal,
     RemotePeerNetwork network,
+    SocketGossipNetwork gossip,
+    NodeStatistics statistics,
     CertificateStore? certificates,
     KeyringFile gossipKeys,
     PeerAdmission admission) : IAsyncDisposable
@@ -30,6 +35,11 @@ internal sealed class NodeFoundation(
     public NodeJournal Journal => journal;
 
     public RemotePeerNetwork Network => network;
+
+    /// <summary>Shares the port of <see cref="Network"/>, and is not bound yet.</summary>
+    public SocketGossipNetwork Gossip => gossip;
+
+    public NodeStatistics Statistics => statistics;
 
     /// <summary>The node's certificate; null without TLS.</summary>
     public CertificateStore? Certificates => certificates;
@@ -54,15 +64,24 @@ internal sealed class NodeFoundation(
             settings.WorkingDirectory, settings.Identity, new NodeId(RandomId.Next()), journal: settings.Journal.Plugin);
         var gossipKeys = OpenGossipKeys(settings, directory);
         var admission = AdmissionFactory.ForPeers(settings, directory.Identity, gossipKeys);
+        var gossip = new SocketGossipNetwork { Admission = admission };
+        var statistics = new NodeStatistics();
+        var resolver = new PeerResolver(Dns.GetHostAddressesAsync)
+        {
+            FindByGossip = (host, port) => MemberTags.FindAddress(statistics.Gossip.Pool, host, port),
+        };
         var network = new RemotePeerNetwork(
             settings.Identity,
             directory.Identity.Node,
-            new PeerNetworkOptions(settings.Transport, admission),
-            certificates is null ? null : new PeerTls(certificates));
+            new PeerNetworkOptions(settings.Transport, admission, resolver),
+            certificates is null ? null : new PeerTls(certificates))
+        {
+            AdoptGossip = gossip.TryAdopt,
+        };
         var known = settings.AdoptsClusterName && directory.Identity.ClusterName is { } name
             ? settings with { ClusterName = name }
             : settings;
-        return new NodeFoundation(known, directory, journal, network, certificates, gossipKeys, admission);
+        return new NodeFoundation(known, directory, journal, network, gossip, statistics, certificates, gossipKeys, admission);
     }
 
     public async ValueTask DisposeAsync()

@@ -59,11 +59,7 @@ internal abstract class NodeJournal : IDisposable
                 journal = SqliteJournal.Open(directory.JournalPath, telemetry.Instrument(events), options);
                 return telemetry.Instrument(journal);
             });
-            return new JournalPlugin(directory.JournalPath, props)
-            {
-                BusyFor = () => journal?.Statistics.BusyFor ?? TimeSpan.Zero,
-                Statistics = () => journal?.Statistics ?? default,
-            };
+            return new JournalPlugin(directory.JournalPath, props, () => journal?.Statistics ?? default);
         }
 
         public override void Dispose() => journal?.Dispose();

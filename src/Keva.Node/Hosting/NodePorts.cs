@@ -64,6 +64,9 @@ internal sealed record NodePorts
 
     public required NodeMemory Memory { get; init; }
 
+    /// <summary>Called on a background thread when the node has given up much memory, and is about to need as much again.</summary>
+    public required Action CollectGarbage { get; init; }
+
     // Network
 
     public required IPeerNetwork Network { get; init; }

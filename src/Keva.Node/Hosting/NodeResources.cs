@@ -7,14 +7,12 @@ using Keva.Journal.Directories;
 using Keva.Journal.Storage;
 using Keva.Node.Base;
 using Keva.Node.Configuration.Layers;
-using Keva.Node.Gossip;
 using Keva.Node.Gossip.Sockets;
 using Keva.Node.Health;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Membership.Joining;
 using Keva.Node.Memory;
 using Keva.Node.Recovery.Offline;
-using Keva.Node.Recovery.Unattended;
 using Keva.Node.Security;
 using Keva.Node.Security.Admission;
 using Keva.Node.Services;
@@ -47,10 +45,9 @@ internal sealed class NodeResources : IPeerLinks, IAsyncDisposable
         settings = foundation.Settings;
         directory = foundation.Directory;
         network = foundation.Network;
-        gossipNetwork = new SocketGossipNetwork { Admission = foundation.Admission };
-        network.AdoptGossip = gossipNetwork.TryAdopt;
-        Telemetry = new NodeTelemetry(TelemetrySetupFactory.Create(settings), directory, TimeProvider.System, logger);
-        network.Resolver.FindByGossip = (host, port) => MemberTags.FindAddress(Telemetry.Statistics.Gossip.Pool, host, port);
+        gossipNetwork = foundation.Gossip;
+        var telemetry = TelemetrySetupFactory.Create(settings);
+        Telemetry = new NodeTelemetry(telemetry, directory, foundation.Statistics, TimeProvider.System, logger);
         checkpoints = Telemetry.Instrument(stored);
         spaceCheckpoints = new SpaceCheckpointsOnDisk(directory, Telemetry);
     }
@@ -104,7 +101,7 @@ internal sealed class NodeResources : IPeerLinks, IAsyncDisposable
         Func<NodeParts, IFront> createFront,
         Action onLeft,
         Action<IActorRef, Exception> onFailure,
-        Action<RecoveryStep>? restart) => new()
+        ProgramPorts? program) => new()
         {
             Clock = TimeProvider.System,
             BootClock = BootClock,
@@ -122,6 +119,7 @@ internal sealed class NodeResources : IPeerLinks, IAsyncDisposable
             Backups = new BackupsOnDisk(settings, directory),
             ReadDesiredState = () => ConfigurationFile.Read(settings.Membership.DesiredStateFile),
             Memory = memory,
+            CollectGarbage = () => program?.CollectGarbage(),
             Network = Telemetry.Instrument(network),
             Links = this,
             Gossip = gossipNetwork,
@@ -135,22 +133,17 @@ internal sealed class NodeResources : IPeerLinks, IAsyncDisposable
             Observer = null,
             OnLeft = onLeft,
             OnFailure = onFailure,
-            Restart = restart,
+            Restart = program?.Restart,
         };
 
     /// <summary>Binds the port for other nodes.</summary>
     /// <exception cref="IOException">The port cannot be used. The message says why.</exception>
     public async Task ListenAsync(NodeState node)
     {
-        foundation.Admission.OnCallerRefused = node.Inbound.OnStranger;
+        foundation.Admission.CallerRefused += node.Inbound.OnStranger;
         network.Listen(settings.PeerEndpoint.Host, settings.PeerEndpoint.Port, Telemetry.Instrument(node.Inbound));
         gossipNetwork.Bind(network.LocalEndPoints);
-        if (foundation.Certificates is { } certificates)
-        {
-            certificates.RequiredName = () => node.Views.Current.IsAlone ? null : settings.Identity;
-            certificates.StartPolling(TimeProvider.System, logger);
-        }
-
+        Certificates?.StartPolling(TimeProvider.System, logger, () => node.Views.Current.IsAlone ? null : settings.Identity);
         var open = await Task.Run(() =>
             SecurityMonitor.FindExposedAddress(network.LocalEndPoints, settings.HttpEndpoint, settings.Http.ListenEverywhere));
         Security = new SecurityMonitor(foundation.Certificates, open, Admission);

@@ -15,14 +15,9 @@ namespace Keva.Node.Journaling;
 /// </summary>
 /// <param name="Name">The journal's name in error messages.</param>
 /// <param name="Props">Creates the actor.</param>
-internal sealed record JournalPlugin(string Name, Props Props)
+/// <param name="Statistics">Returns the journal's counters. Can be called from any thread.</param>
+internal sealed record JournalPlugin(string Name, Props Props, Func<JournalStatistics> Statistics)
 {
-    /// <summary>Returns how long the present disk operation has lasted. Can be called from any thread.</summary>
-    public Func<TimeSpan> BusyFor { get; init; } = () => TimeSpan.Zero;
-
-    /// <summary>Can be called from any thread.</summary>
-    internal Func<JournalStatistics> Statistics { get; init; } = static () => default;
-
     private const string Prefix = "keva-log-";
 
     /// <summary>

@@ -24,9 +24,6 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
 
     public SnapshotWindows SnapshotWindows { get; } = new(budgets.SnapshotWindowBytes);
 
-    /// <summary>Called on a background thread after a group has given up its state, and before the group loads another state.</summary>
-    public Action StateDropped { get; init; } = static () => { };
-
     public NodeCapacity Capacity => new(Volatile.Read(ref usedBytes), Budgets.MaxDataBytes);
 
     /// <summary>By how much the writes that this node has admitted as a leader, and has not applied yet, may raise the use.</summary>
@@ -84,12 +81,12 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
         private volatile bool isCatchingUp;
         private volatile EvictableBytes? evictable;
 
+        /// <summary>Raised on any thread when the group should write a checkpoint, because the node's logs take too much.</summary>
+        public event Action? CheckpointWanted;
+
         public NodeMemory Node => node;
 
         public GroupId Group => group;
-
-        /// <summary>Asks the group's store for a checkpoint. Any thread may call it.</summary>
-        public Action RequestCheckpoint { get; set; } = static () => { };
 
         public long UsedBytes
         {
@@ -174,7 +171,7 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
             Replace(ref waitingLogBytes, ref node.waitingLogBytes, isFailing ? 0 : waiting);
             if (Volatile.Read(ref node.waitingLogBytes) >= node.MaxLogBytes / 2)
             {
-                node.accounts.MaxBy(account => Volatile.Read(ref account.waitingLogBytes))?.RequestCheckpoint();
+                node.accounts.MaxBy(account => Volatile.Read(ref account.waitingLogBytes))?.CheckpointWanted?.Invoke();
             }
         }
 

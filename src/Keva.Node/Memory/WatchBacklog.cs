@@ -131,6 +131,7 @@ internal sealed class WatchBacklog(long maxBytes)
         private readonly Channel<bool> signal = Channel.CreateBounded<bool>(1);
         private readonly CancellationTokenSource tooSlow = new();
         private long? writtenThrough;
+        private Func<long, bool>? continuation;
         private volatile UnreadBatch? reading;
         private volatile Action? onChanged;
         private long readingNumber;
@@ -150,10 +151,10 @@ internal sealed class WatchBacklog(long maxBytes)
         public CancellationToken TooSlow => tooSlow.Token;
 
         /// <summary>
-        /// Called once, when the first writer ends the watch, with the last revision that it has written. If the call returns true, the
-        /// queue stays open for another writer.
+        /// The function is called once, when the first writer ends the watch, with the last revision that it has written. If it returns
+        /// true, the queue stays open for another writer.
         /// </summary>
-        public Func<long, bool>? TryContinue { get; set; }
+        public void ContinueWith(Func<long, bool> tryContinue) => continuation = tryContinue;
 
         public bool IsLagging => reading is not null || unread.Count > 0;
 
@@ -296,9 +297,9 @@ internal sealed class WatchBacklog(long maxBytes)
                 long? revision;
                 lock (queue.backlog.gate)
                 {
-                    tryContinue = queue.isEnded ? null : queue.TryContinue;
+                    tryContinue = queue.isEnded ? null : queue.continuation;
                     revision = queue.writtenThrough;
-                    queue.TryContinue = null;
+                    queue.continuation = null;
                 }
 
                 if (revision is not null && tryContinue?.Invoke(revision.Value) == true)

@@ -21,7 +21,7 @@ internal sealed class GroupStores(
     public IKeyStore Main => cluster;
 
     /// <summary>Returns the store that watches keys in all groups together. It serves nothing else.</summary>
-    public Func<KeyValueService>? Merges { get; init; }
+    public required Func<KeyValueService> Merges { get; init; }
 
     /// <summary>Null if no list keeps its moment.</summary>
     public MomentKeepers? Keepers { get; init; }

@@ -16,7 +16,7 @@ internal sealed class OrderedWatches(GroupStores stores, SpaceDirectory director
             return KeyWatch.Refused(future);
         }
 
-        return await WatchOwnReplicaAsync(prefix, since, cancellation) ?? await stores.Merges!().WatchAsync(prefix, since, cancellation);
+        return await WatchOwnReplicaAsync(prefix, since, cancellation) ?? await stores.Merges().WatchAsync(prefix, since, cancellation);
     }
 
     /// <summary>

@@ -22,6 +22,7 @@ internal sealed class CertificateStore : IDisposable
     private ILogger logger = NullLogger.Instance;
     private TimeProvider time = TimeProvider.System;
     private ITimer? timer;
+    private Func<string?>? requiredName;
     private bool isDisposed;
     private volatile NodeCertificate current;
     private volatile string? problem;
@@ -47,15 +48,14 @@ internal sealed class CertificateStore : IDisposable
     /// <summary>Whether the node can open new connections now, and could do so after a restart.</summary>
     public bool IsUsable => problem is null && current.ValidateTime(time.GetUtcNow()) is null;
 
-    /// <summary>Returns the name that other nodes expect in the certificate; null while the cluster has no other node.</summary>
-    public Func<string?> RequiredName { get; set; } = static () => null;
-
     /// <summary>Starts to check the files every few seconds, and logs each change.</summary>
-    public void StartPolling(TimeProvider clock, ILogger log)
+    /// <param name="findName">Returns the name that other nodes expect in the certificate; null while there is no other node.</param>
+    public void StartPolling(TimeProvider clock, ILogger log, Func<string?> findName)
     {
         lock (gate)
         {
             logger = log;
+            requiredName = findName;
             time = clock;
             timer = isDisposed ? null : clock.CreateTimer(_ => OnTimer(), state: null, PollInterval, Timeout.InfiniteTimeSpan);
         }
@@ -130,7 +130,7 @@ internal sealed class CertificateStore : IDisposable
             return reason;
         }
 
-        return RequiredName() is { } name && PeerTrust.ValidateName(current.Certificate, name) is null
+        return requiredName?.Invoke() is { } name && PeerTrust.ValidateName(current.Certificate, name) is null
             ? PeerTrust.ValidateName(next.Certificate, name)
             : null;
     }

@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Routing;
@@ -45,16 +43,16 @@ internal sealed record NodeServices
     /// <summary>
     /// Generates the id of a session or a lease. Any client with an id can end its session, so ids must be hard to guess.
     /// </summary>
-    public Func<UInt128> NewId { get; init; } = static () => BinaryPrimitives.ReadUInt128LittleEndian(RandomNumberGenerator.GetBytes(16));
+    public required Func<UInt128> NewId { get; init; }
 
     /// <summary>Waits until all healthy members have applied what group 0 has committed.</summary>
-    public Func<Task> AwaitMembers { get; init; } = static () => Task.CompletedTask;
+    public required Func<Task> AwaitMembers { get; init; }
 
     /// <summary>Returns this node's use of each quota, by prefix. Checks no rights.</summary>
-    public Func<IEnumerable<(string Prefix, NodeCapacity Capacity)>> MeasureQuotas { get; init; } = static () => [];
+    public required Func<IEnumerable<(string Prefix, NodeCapacity Capacity)>> MeasureQuotas { get; init; }
 
     /// <summary>Returns how much of this node's limit on data is reserved for versions of keys.</summary>
-    public Func<long> ReservedBytes { get; init; } = static () => 0;
+    public required Func<long> ReservedBytes { get; init; }
 
     /// <summary>Whether a node that does not lead forwards the writes of sessions and locks.</summary>
     public WriteRouting Routing { get; init; }

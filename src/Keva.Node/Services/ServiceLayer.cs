@@ -72,7 +72,8 @@ internal sealed class ServiceLayer
     /// </summary>
     public NodeServices ForNonBlockingFront(RequestsUnderWay requests) => Services with { Keys = OpenKeys(OpenGroups(requests)) };
 
-    private KeyValueService Open(IActorRef actor) => new(actor, setup.Views, setup.AnswerTimeout, setup.Clock) { Backlog = setup.Backlog };
+    private KeyValueService Open(IActorRef actor) =>
+        new(actor, setup.Views, setup.AnswerTimeout, setup.Clock) { Backlog = setup.Backlog, FindSuccessor = null };
 
     private IActorRef? FindMerges() => setup.Actors.TryGet<WatchMergeActor>(out var merges) ? merges : null;
 
@@ -93,7 +94,7 @@ internal sealed class ServiceLayer
         {
             Backlog = setup.Backlog,
             MaxUnread = route.Replica is null ? RemoteWatchesActor.MaxUnread : KeyValueService.DefaultMaxUnread,
-            FindSuccessor = route.Replica is null ? static () => null : FindSuccessor,
+            FindSuccessor = route.Replica is null ? null : FindSuccessor,
         })
     {
         Merges = () => Open(FindMerges() ?? gateway),

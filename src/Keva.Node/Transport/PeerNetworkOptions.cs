@@ -8,13 +8,11 @@ namespace Keva.Node.Transport;
 /// <summary>The settings of <see cref="RemotePeerNetwork"/>, and its limits for peers that have not sent their handshake yet.</summary>
 /// <param name="Settings">The section <c>transport</c> of the node's settings.</param>
 /// <param name="Admission">Decides with which nodes this node talks.</param>
-internal sealed record PeerNetworkOptions(TransportSettings Settings, PeerAdmission Admission)
+internal sealed record PeerNetworkOptions(TransportSettings Settings, PeerAdmission Admission, PeerResolver Resolver)
 {
     private const int MaxDefaultPending = 64;
     private const int MinDefaultPending = 4;
     private const int FilesPerPending = 64;
-
-    public PeerResolver Resolver { get; } = new(Dns.GetHostAddressesAsync);
 
     /// <summary>The addresses on which the node listens, once it does.</summary>
     public IReadOnlyList<IPEndPoint> Listening { get; set; } = [];

@@ -79,15 +79,12 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
 
     /// <summary>
     /// Takes over a connection that speaks the gossip protocol, together with the bytes already read. The function returns false if it
-    /// declines the connection. If this property is null, the node refuses gossip connections. Set the property before calling
-    /// <see cref="Listen"/>.
+    /// declines the connection. If this property is null, the node refuses gossip connections.
     /// </summary>
-    public Func<Socket, ReadOnlyMemory<byte>, bool>? AdoptGossip { get; set; }
+    public required Func<Socket, ReadOnlyMemory<byte>, bool>? AdoptGossip { get; init; }
 
     /// <summary>Counts the traffic on all connections.</summary>
     public PeerTraffic Traffic { get; } = new();
-
-    public PeerResolver Resolver => options.Resolver;
 
     /// <summary>
     /// The number of connections, in both directions, that hold a socket or a task. Includes connections that are still opening or already

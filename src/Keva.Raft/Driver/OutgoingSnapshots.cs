@@ -10,19 +10,13 @@ internal sealed class OutgoingSnapshots(
     ISnapshotPort snapshots,
     LogRetention retention,
     Action<NodeId, RaftMessage> send,
-    Func<long> windowBytes)
+    DriverCallbacks callbacks)
 {
     private readonly SortedDictionary<NodeId, SnapshotSender> transfers = [];
 
     public IReadOnlyCollection<SnapshotSender> Transfers => transfers.Values;
 
     public bool IsIdle => transfers.Count == 0;
-
-    /// <summary>Called with the follower and the reason when this server abandons the transfer of a snapshot.</summary>
-    public Action<NodeId, string>? Abandoned { get; set; }
-
-    /// <summary>Called if a follower has installed a snapshot, but the log no longer has the entries that follow it.</summary>
-    public Action<NodeId>? Outdated { get; set; }
 
     private bool IsLeader => core.Role == RoleKind.Leader;
 
@@ -87,7 +81,7 @@ internal sealed class OutgoingSnapshots(
             snapshots.Close(from);
             if (response.Snapshot.Index < core.Log.Start.Index)
             {
-                Outdated?.Invoke(from);
+                callbacks.SnapshotOutdated(from);
             }
 
             core.OnSnapshotSent(from, response.Snapshot.Index);
@@ -112,7 +106,7 @@ internal sealed class OutgoingSnapshots(
         if (!IsLeader || transfer.IsTimedOut)
         {
             var reason = transfer.IsTimedOut ? "it has stored no further chunk in time" : "this node no longer leads";
-            Abandoned?.Invoke(transfer.Peer, reason);
+            callbacks.SnapshotAbandoned(transfer.Peer, reason);
             Abort(transfer.Peer);
         }
         else
@@ -124,7 +118,7 @@ internal sealed class OutgoingSnapshots(
 
     private void ReadNext(SnapshotSender transfer)
     {
-        if (transfer.TakeRead(windowBytes()) is { } chunk)
+        if (transfer.TakeRead(callbacks.SnapshotWindow()) is { } chunk)
         {
             snapshots.ReadChunk(transfer.Peer, chunk);
         }

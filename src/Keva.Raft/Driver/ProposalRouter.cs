@@ -4,7 +4,9 @@ using Keva.Raft.Roles;
 namespace Keva.Raft.Driver;
 
 /// <summary>Appends proposals to the log if this server leads. Otherwise forwards them to the leader, or refuses them.</summary>
-internal sealed class ProposalRouter(RaftCore core, RaftOptions options, PersistQueue writes, IClientPort clients)
+/// <param name="prefaceOf">See <see cref="DriverCallbacks.PrefaceOf"/>.</param>
+internal sealed class ProposalRouter(
+    RaftCore core, RaftOptions options, PersistQueue writes, IClientPort clients, Func<IReadOnlyList<Proposal>, Proposal?> prefaceOf)
 {
     private readonly ProposalInbox inbox = new();
     private readonly ForwardBarriers barriers = new();
@@ -15,9 +17,6 @@ internal sealed class ProposalRouter(RaftCore core, RaftOptions options, Persist
         () => writes.IsHardStateDurable(core.HardState),
         writes.SendWhenHardStateIsDurable,
         (term, proposals) => clients.ProposalsRefused(term, proposals, ProposalRefusal.NotLeader));
-
-    /// <summary>Called just before a batch of proposals enters the log. Returns a proposal that must come first; null for none.</summary>
-    public Func<IReadOnlyList<Proposal>, Proposal?> PrefaceOf { get; set; } = static _ => null;
 
     /// <summary>Whether no proposal waits to be forwarded.</summary>
     public bool IsIdle => forwards.IsEmpty;
@@ -76,7 +75,7 @@ internal sealed class ProposalRouter(RaftCore core, RaftOptions options, Persist
     {
         if (!inbox.IsEmpty)
         {
-            inbox.Prepend(PrefaceOf);
+            inbox.Prepend(prefaceOf);
             inbox.ProposeTo(core, core.IsStopping, Refuse);
         }
     }

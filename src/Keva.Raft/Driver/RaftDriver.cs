@@ -39,11 +39,12 @@ internal sealed class RaftDriver
     /// <param name="options">The core's options.</param>
     /// <param name="core">A new core.</param>
     /// <param name="ports">The driver's interfaces to the outside world.</param>
+    /// <param name="callbacks">The driver's questions to its owner.</param>
     /// <param name="reset">
     /// A log reset that must be the first write to the journal, because the checkpoint is ahead of the journal (see
     /// <see cref="Recovery"/>). Null if no reset is needed.
     /// </param>
-    public RaftDriver(GroupId group, RaftOptions options, RaftCore core, RaftPorts ports, LogReset? reset = null)
+    public RaftDriver(GroupId group, RaftOptions options, RaftCore core, RaftPorts ports, DriverCallbacks callbacks, LogReset? reset)
     {
         this.group = group;
         this.options = options;
@@ -51,11 +52,10 @@ internal sealed class RaftDriver
         this.ports = ports;
         writes = new PersistQueue(group, core.HardState, ports.Journal, Send);
         retention = new LogRetention(core, options);
-        outgoingSnapshots = new OutgoingSnapshots(core, options, ports.Snapshots, retention, Send, () => SnapshotWindow());
-        installer = new SnapshotInstaller(core, writes, ports.Snapshots, () => SnapshotWindow());
-        changes = new ConfigurationRequests(
-            core, options, writes.SendWhenHardStateIsDurable, ports.Membership, change => CheckChange(change));
-        router = new ProposalRouter(core, options, writes, ports.Clients);
+        outgoingSnapshots = new OutgoingSnapshots(core, options, ports.Snapshots, retention, Send, callbacks);
+        installer = new SnapshotInstaller(core, writes, ports.Snapshots, callbacks.SnapshotWindow);
+        changes = new ConfigurationRequests(core, options, writes.SendWhenHardStateIsDurable, ports.Membership, callbacks.CheckChange);
+        router = new ProposalRouter(core, options, writes, ports.Clients, callbacks.PrefaceOf);
         leadership = new Leadership(core.Term, core.Leader);
         if (reset is not null)
         {
@@ -90,21 +90,6 @@ internal sealed class RaftDriver
 
     /// <summary>How many snapshots this server is sending or receiving.</summary>
     internal int SnapshotTransfers => outgoingSnapshots.Transfers.Count + (installer.IsReceiving ? 1 : 0);
-
-    /// <summary>Returns how many bytes of a snapshot may be under way to or from a peer; zero for one chunk at a time.</summary>
-    internal Func<long> SnapshotWindow { get; set; } = static () => 0;
-
-    /// <inheritdoc cref="OutgoingSnapshots.Abandoned"/>
-    internal Action<NodeId, string>? SnapshotAbandoned { get => outgoingSnapshots.Abandoned; init => outgoingSnapshots.Abandoned = value; }
-
-    /// <inheritdoc cref="OutgoingSnapshots.Outdated"/>
-    internal Action<NodeId>? SnapshotOutdated { get => outgoingSnapshots.Outdated; set => outgoingSnapshots.Outdated = value; }
-
-    /// <summary>A leader calls this before it begins a change from <see cref="RequestChange"/>.</summary>
-    internal Func<ConfigurationChange, ChangeVeto?> CheckChange { get; init; } = static _ => null;
-
-    /// <inheritdoc cref="ProposalRouter.PrefaceOf"/>
-    internal Func<IReadOnlyList<Proposal>, Proposal?> PrefaceOf { get => router.PrefaceOf; init => router.PrefaceOf = value; }
 
     // Whether this server should hand over its leadership. A leader must be able to write to its disk, and to send its checkpoint to
     // followers that lag far behind.

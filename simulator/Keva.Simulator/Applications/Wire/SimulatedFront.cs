@@ -27,7 +27,10 @@ internal sealed class SimulatedFront
         var options = HttpOptionsFactory.Create(settings, certificates: null);
         var access = new AccessControl(
             new AccessState(process.Machine.Files), settings.Security, services.Keys, services.Clock, cluster.Logger);
-        var guard = new AccessGuard(services, access.Registry, access.State, access.Anonymous, settings.Http.LeaderWait, access.Logger);
+        var guard = new AccessGuard(services, access.Registry, access.State, access.Anonymous, settings.Http.LeaderWait, access.Logger)
+        {
+            IsBlank = () => process.Views.IsBlank,
+        };
         var spread = new SpreadEndpoint(services.Operations.Directory, services.Operations.Views, services.Operations.Layouts);
         application = new KevaHttpApplication(
             new HttpRouter(options, services, [spread.Route], cluster.Logger, guard),

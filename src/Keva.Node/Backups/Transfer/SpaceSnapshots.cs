@@ -1,5 +1,7 @@
 using System.Text;
+using Akka.Actor;
 using Keva.Node.Backups.Files;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Routing;
@@ -40,7 +42,7 @@ internal sealed class SpaceSnapshots(GroupStores stores, SpaceDirectory director
         {
             null => new BackupOpening(null, new KevaFailure(KevaError.NotReady, "The space has just been created or deleted; try again.")),
             { Replica: { } replica, Gateway: var gateway, Views: var views } =>
-                await new ReplicaSnapshots(new KeyValueService(gateway, views, timeout, clock), replica.Store, replica.Checkpoints, clock)
+                await new ReplicaSnapshots(Serve(gateway, views), replica.Store, replica.Checkpoints, clock)
                     .OpenAsync(revision, cancellation),
             { Gateway: var members } => await RemoteSnapshot.OpenAsync(members, name, revision, timeout, clock, cancellation),
         };
@@ -48,4 +50,7 @@ internal sealed class SpaceSnapshots(GroupStores stores, SpaceDirectory director
             ? new BackupOpening(null, BackupSource.GroupFailure(name, failure))
             : opening;
     }
+
+    private KeyValueService Serve(IActorRef gateway, ClusterViewHolder views) =>
+        new(gateway, views, timeout, clock) { FindSuccessor = null };
 }

@@ -27,10 +27,9 @@ internal sealed class GatewayStatistics
     public long QueuedBytes => Volatile.Read(ref queuedBytes);
 
     /// <summary>
-    /// Called with the time that a batch of reads spent waiting for its read index. The callback blocks the gateway actor, so it must be
-    /// quick.
+    /// Reports how long a batch of reads has waited for its read index. A handler blocks the gateway actor, so it must be quick.
     /// </summary>
-    public Action<TimeSpan>? ReadIndexWaited { get; set; }
+    public event Action<TimeSpan>? ReadIndexWaited;
 
     internal RoundStatistics Rounds { get; } = new();
 

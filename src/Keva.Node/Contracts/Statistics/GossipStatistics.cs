@@ -31,9 +31,9 @@ internal sealed class GossipStatistics
     public long FailedProbes => Volatile.Read(ref failedProbes);
 
     /// <summary>
-    /// Called with the time that another node took to answer a ping. The callback blocks the gossip actor, so it must be quick.
+    /// Reports how long another node took to answer a ping. A handler blocks the gossip actor, so it must be quick.
     /// </summary>
-    public Action<string, TimeSpan>? RoundTripMeasured { get; set; }
+    public event Action<string, TimeSpan>? RoundTripMeasured;
 
     /// <summary>The seeds that are in another cluster with this cluster's name.</summary>
     internal ForeignSeeds ForeignSeeds { get; } = new();
@@ -68,4 +68,6 @@ internal sealed class GossipStatistics
             Volatile.Write(ref members[status], counts[status]);
         }
     }
+
+    internal void RecordRoundTrip(string node, TimeSpan time) => RoundTripMeasured?.Invoke(node, time);
 }

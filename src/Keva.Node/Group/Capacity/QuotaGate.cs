@@ -22,7 +22,7 @@ internal sealed class QuotaGate(QuotaMonitor voters, NodeMemory.Account memory)
     private readonly Allowance[] allowances = [.. memory.Node.QuotaPrefixes.Select(_ => new Allowance())];
 
     /// <summary>Whether evicting keys may soon make room in a quota, given the last entry that has added to the quota.</summary>
-    public Func<int, LogIndex, bool> MayEvict { get; init; } = static (_, _) => false;
+    public required Func<int, LogIndex, bool> MayEvict { get; init; }
 
     private int Count => shortfalls.Length;
 

@@ -22,17 +22,21 @@ internal sealed record CheckpointRefused(string Problem);
 /// <summary>
 /// Builds the store's state while the checkpoint is being read, and reports the result. Runs on the thread that reads the checkpoint.
 /// </summary>
-internal sealed class CheckpointLoader(Action<object> report) : ICheckpointLoad
+/// <param name="beforeLoad">Called before the first record takes memory.</param>
+internal sealed class CheckpointLoader(Action<object> report, Action? beforeLoad) : ICheckpointLoad
 {
     private StateMachineLoader? loader;
     private CheckpointMetadata? metadata;
 
-    /// <summary>Called before the first record takes memory.</summary>
-    public Action? BeforeLoad { get; init; }
+    /// <summary>For a state that replaces no other state.</summary>
+    public CheckpointLoader(Action<object> report)
+        : this(report, beforeLoad: null)
+    {
+    }
 
     public void Describe(CheckpointMetadata description, long recordCount)
     {
-        BeforeLoad?.Invoke();
+        beforeLoad?.Invoke();
         metadata = description;
         loader = new StateMachineLoader(CheckpointRecords.ToStore(description, recordCount));
     }

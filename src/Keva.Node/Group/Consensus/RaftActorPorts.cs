@@ -21,7 +21,7 @@ internal sealed class RaftActorPorts(
     public IReadOnlyDictionary<NodeId, IActorRef> Peers { get; set; } = new Dictionary<NodeId, IActorRef>();
 
     /// <summary>Called for each outgoing message. It adds the reading of the revision clock to heartbeats and forwarded writes.</summary>
-    public Func<RaftMessage, RaftMessage> Complete { get; init; } = static message => message;
+    public required Func<RaftMessage, RaftMessage> Complete { get; init; }
 
     public RaftPorts AsPorts() => new(this, this, this, this, this, this);
 

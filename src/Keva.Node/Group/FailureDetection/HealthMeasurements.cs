@@ -34,10 +34,10 @@ internal sealed record HealthMeasurements(
     public DateTimeOffset? WallClock { get; init; }
 
     /// <summary>Returns what a member has reported about its fitness to lead.</summary>
-    public Func<NodeId, MemberFitness> FitnessOf { get; init; } = static _ => default;
+    public required Func<NodeId, MemberFitness> FitnessOf { get; init; }
 
     /// <summary>Adds capacity figures to a report that this node is about to send.</summary>
-    public Func<RaftMessage, RaftMessage> AddCapacity { get; init; } = static report => report;
+    public required Func<RaftMessage, RaftMessage> AddCapacity { get; init; }
 
     /// <inheritdoc cref="ConditionReport.IsStopping"/>
     public bool IsStopping { get; init; }

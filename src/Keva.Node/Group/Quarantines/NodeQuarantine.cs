@@ -5,7 +5,6 @@ using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Raft;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Keva.Node.Group.Quarantines;
 
@@ -27,8 +26,6 @@ internal sealed class NodeQuarantine(HistoryFiles files, SaveFile saveFile, ILog
         : null;
 
     public CommitNotes Commits { get; } = new(files);
-
-    public static NodeQuarantine InMemory() => new(HistoryFiles.None, static (_, _, completed) => completed(null), NullLogger.Instance);
 
     /// <summary>Call this before any group starts.</summary>
     public void Load(ClusterId own)

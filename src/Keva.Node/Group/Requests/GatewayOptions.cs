@@ -11,10 +11,10 @@ namespace Keva.Node.Group.Requests;
 internal sealed record GatewayOptions(TimeSpan RequestTimeout, TimeSpan LeaderWait, long MaxQueuedBytes, ulong Session)
 {
     /// <summary>Returns the answer to all requests while the node is in quarantine; otherwise null.</summary>
-    internal Func<KevaFailure?> QuarantineFailure { get; init; } = static () => null;
+    public required Func<KevaFailure?> QuarantineFailure { get; init; }
 
     /// <summary>Returns the spaces (key prefixes) whose keys are in other Raft groups. This gateway cannot read those keys.</summary>
-    public Func<SpaceTable> Spaces { get; init; } = static () => SpaceTable.Empty;
+    public required Func<SpaceTable> Spaces { get; init; }
 
     /// <summary>
     /// Whether the gateway serves the Raft group of a space rather than the main group. If the gateway's own space appears in

@@ -48,8 +48,8 @@ internal sealed class KeyValueService(
     /// <summary>Limits the unread changes of all watchers of the node together.</summary>
     public WatchBacklog Backlog { get; init; } = new(long.MaxValue);
 
-    /// <summary>Returns the actor that continues a watch when this group ends it, as in a move; null if the watch must end.</summary>
-    public Func<IActorRef?> FindSuccessor { get; init; } = static () => null;
+    /// <summary>Finds the actor that continues a watch when this group ends it, as in a move. Without one, the watch ends.</summary>
+    public required Func<IActorRef?>? FindSuccessor { get; init; }
 
     public Task<WriteOutcome> WriteAsync(WriteRequest request) => request.Command is Transaction { OnlyReads: true } reads
         ? ReadSeveralAsync(reads, request.ReadsAt)
@@ -85,10 +85,14 @@ internal sealed class KeyValueService(
         var channel = Backlog.Open(MaxUnread);
         var request = requestFor(channel.Writer);
         IActorRef? successor = null;
-        channel.TryContinue = request.IsSingleKey || SystemKeys.Contains(request.Prefix.Span) ? null : TryContinue;
+        if (!request.IsSingleKey && !SystemKeys.Contains(request.Prefix.Span))
+        {
+            channel.ContinueWith(TryContinue);
+        }
+
         bool TryContinue(long revision)
         {
-            successor = FindSuccessor();
+            successor = FindSuccessor?.Invoke();
             successor?.Tell(request with { Since = revision, IsContinued = true }, ActorRefs.NoSender);
             return successor is not null;
         }

@@ -64,8 +64,8 @@ internal sealed class SnapshotActor : ReceiveActor
     /// </summary>
     public bool NeedsLatest { get; init; }
 
-    /// <inheritdoc cref="Memory.NodeMemory.StateDropped"/>
-    internal Action? BeforeLoad { get; init; }
+    /// <inheritdoc cref="GroupSetup.CollectGarbage"/>
+    public required Action CollectGarbage { get; init; }
 
     protected override void PostStop()
     {
@@ -286,7 +286,7 @@ internal sealed class SnapshotActor : ReceiveActor
     private void OnStateDropped()
     {
         var self = Self;
-        checkpoints.Load(new CheckpointLoader(message => self.Tell(message, ActorRefs.NoSender)) { BeforeLoad = BeforeLoad });
+        checkpoints.Load(new CheckpointLoader(message => self.Tell(message, ActorRefs.NoSender), beforeLoad: CollectGarbage));
     }
 
     private void OnLoaded(CheckpointLoaded message)

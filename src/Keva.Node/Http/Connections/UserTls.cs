@@ -33,9 +33,9 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Changes the options of each handshake, for a port that needs other protocols or the clients' certificates.</summary>
-    public Action<ConnectionContext, SslServerAuthenticationOptions>? BeforeHandshake { get; init; }
+    public required Action<ConnectionContext, SslServerAuthenticationOptions>? BeforeHandshake { get; init; }
 
-    public Action<ConnectionContext, SslStream>? AfterHandshake { get; init; }
+    public required Action<ConnectionContext, SslStream>? AfterHandshake { get; init; }
 
     /// <summary>Makes each connection pass through this class before <paramref name="next"/> gets it.</summary>
     public ConnectionDelegate Wrap(ConnectionDelegate next) => connection => ServeAsync(connection, next);

@@ -15,11 +15,25 @@ internal sealed record JsonBodyRules(int MaxBytes)
     /// <summary>Whether an empty body counts as an empty object.</summary>
     public bool MayBeEmpty { get; init; }
 
-    /// <summary>Returns the error for headers that the route refuses.</summary>
-    public Func<IHeaderDictionary, KevaFailure?> CheckHeaders { get; init; } = JsonMediaType.Check;
+    /// <summary>Whether the body may have any media type, instead of JSON's.</summary>
+    public bool AcceptsAnyMediaType { get; init; }
+
+    /// <summary>Whether the headers must also pass <see cref="WritePreconditions"/>.</summary>
+    public bool ChecksPreconditions { get; init; }
 
     /// <summary>A sentence that describes the right body. It is added to each error about the body's content.</summary>
     public string? Usage { get; init; }
+
+    /// <summary>Returns the error for headers that the route refuses.</summary>
+    public KevaFailure? CheckHeaders(IHeaderDictionary headers)
+    {
+        if (!AcceptsAnyMediaType && JsonMediaType.Check(headers) is { } failure)
+        {
+            return failure;
+        }
+
+        return ChecksPreconditions ? WritePreconditions.Check(headers) : null;
+    }
 }
 
 /// <summary>

@@ -58,7 +58,7 @@ internal sealed class AccessGuard(
     private readonly NodeServices noRights = services.For(Nobody);
 
     /// <inheritdoc cref="ClusterViewHolder.IsBlank"/>
-    public Func<bool> IsBlank { get; init; } = static () => false;
+    public required Func<bool> IsBlank { get; init; }
 
     private KevaFailure NoData => new(KevaError.NotReady, $"This node has no data, so it knows no token: {services.View.NotReadyReason}")
     {

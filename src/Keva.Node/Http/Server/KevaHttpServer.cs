@@ -60,6 +60,10 @@ internal sealed class KevaHttpServer : IAsyncDisposable
         var tls = options.Certificates is { } certificates
             ? new UserTls(
                 certificates, (connection, reason) => connections.Refuse(connection.RemoteEndPoint, reason), () => services.View.SelfName)
+            {
+                BeforeHandshake = null,
+                AfterHandshake = null,
+            }
             : null;
         kestrelOptions = CreateKestrelOptions(options, tls);
         kestrel = new KestrelServer(Options.Create(kestrelOptions), connections, loggerFactory);

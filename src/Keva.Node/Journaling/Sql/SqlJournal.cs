@@ -93,11 +93,7 @@ internal static class SqlJournal
         {
             Files = settings.IsLocalSqlite ? [directory.JournalTailPath, directory.JournalPath] : [directory.JournalTailPath],
         };
-        return new JournalPlugin(name, ActorProps.Create(() => new SqlJournalActor(setup)))
-        {
-            BusyFor = () => counters.Current.BusyFor,
-            Statistics = () => counters.Current,
-        };
+        return new JournalPlugin(name, ActorProps.Create(() => new SqlJournalActor(setup)), () => counters.Current);
     }
 
     /// <summary>Finds the journal of Akka.Persistence in an actor system that was configured for it.</summary>

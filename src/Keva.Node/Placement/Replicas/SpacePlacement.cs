@@ -25,7 +25,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     /// <summary>
     /// Whether a space has no majority, and so cannot change its members. Such a space is left alone, and does not hold up the others.
     /// </summary>
-    public Func<Space, bool> IsStuck { get; init; } = static _ => false;
+    public required Func<Space, bool> IsStuck { get; init; }
 
     /// <summary>Forgets how long members have been silent. Called when this node no longer leads group 0.</summary>
     public void Reset() => silentSince.Clear();

@@ -27,10 +27,10 @@ internal sealed record SpaceLeaderState(
     /// Whether a member has stored <see cref="Configuration"/>. A learner that has only a snapshot from before it was added believes that
     /// it is no member. It may delete its replica at any time, so it must not become a voter.
     /// </summary>
-    public Func<NodeId, bool> HasConfiguration { get; init; } = static _ => true;
+    public required Func<NodeId, bool> HasConfiguration { get; init; }
 
     /// <summary>Whether a member should lead only if no other can, because of a handicap or a wrong clock.</summary>
-    public Func<NodeId, bool> IsLastResort { get; init; } = static _ => false;
+    public required Func<NodeId, bool> IsLastResort { get; init; }
 
     /// <summary>Whether the table names the wanted voters as the only possible ones.</summary>
     public bool IsRecorded => Space is { IsSettled: true, EarlierTargets: null or [] } && PossibleVoters.AreRecorded(Space);

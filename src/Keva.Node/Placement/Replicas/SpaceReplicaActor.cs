@@ -175,7 +175,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     {
         if (snapshots is null)
         {
-            var serving = new KeyValueService(host.Gateway, views, setup.Gateway.RequestTimeout, setup.Clock);
+            var serving = new KeyValueService(host.Gateway, views, setup.Gateway.RequestTimeout, setup.Clock) { FindSuccessor = null };
             snapshots = Context.ActorOf(setup.Workers.Snapshots(setup, serving, host.Actors!.Store, checkpoints), "backups");
         }
 

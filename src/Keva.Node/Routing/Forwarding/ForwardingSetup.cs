@@ -17,7 +17,7 @@ internal sealed record ForwardingSetup(
     private const int FrameAllowance = 1024;
 
     /// <summary>Called while a write has waited for a second. The leader may be unable to receive large messages.</summary>
-    public Action OnWriteOverdue { get; init; } = static () => { };
+    public required Action OnWriteOverdue { get; init; }
 
     /// <summary>Watches the responder's progress; null if nothing does.</summary>
     public NodeFitness? Fitness { get; init; }

@@ -23,7 +23,7 @@ internal sealed record RoundsSetup(
     NodeStatistics Statistics)
 {
     /// <summary>Returns the gateway of group 0.</summary>
-    public Func<IActorRef?> FindGateway { get; init; } = static () => null;
+    public required Func<IActorRef?> FindGateway { get; init; }
 }
 
 /// <summary>

@@ -17,8 +17,8 @@ internal sealed class PeerAdmission(string name, AddressAdmission addresses, Fun
 {
     private const string RefusalMark = " does not admit ";
 
-    /// <summary>Gets the greeting and the address of each node that has called in vain. Set it before the node listens.</summary>
-    public Action<PeerHello, IPAddress>? OnCallerRefused { get; set; }
+    /// <summary>Gets the greeting and the address of each node that has called in vain.</summary>
+    public event Action<PeerHello, IPAddress>? CallerRefused;
 
     public AddressAdmission Addresses => addresses;
 
@@ -48,7 +48,7 @@ internal sealed class PeerAdmission(string name, AddressAdmission addresses, Fun
         var refusal = await CheckAddressAsync(address);
         if (refusal is not null)
         {
-            OnCallerRefused?.Invoke(caller, address);
+            CallerRefused?.Invoke(caller, address);
         }
 
         return refusal;

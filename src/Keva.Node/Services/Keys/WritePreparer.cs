@@ -17,7 +17,7 @@ internal sealed class WritePreparer(IKeyStore store)
 
     public RevokedSessions? Revoked { get; init; }
 
-    public Func<VersionRules> VersionRules { get; init; } = static () => Store.Versions.VersionRules.None;
+    public required Func<VersionRules> VersionRules { get; init; }
 
     public Task<WriteOutcome> WriteAsync(WriteRequest request) => request.Command switch
     {

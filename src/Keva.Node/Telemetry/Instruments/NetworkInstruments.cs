@@ -56,7 +56,7 @@ internal static class NetworkInstruments
             description: "Connections that this node closed, because the other side may not connect or sent invalid data.");
         var roundTrips = meter.Seconds(
             "keva_network_peer_round_trip_time_seconds", "Time from a gossip ping to its answer.", RoundTripBounds);
-        gossip.RoundTripMeasured = (name, time) =>
+        gossip.RoundTripMeasured += (name, time) =>
         {
             // Gossip may know thousands of Serf agents. Measure only the members of the cluster.
             if (IsPeer(views.Current, name))

@@ -152,7 +152,7 @@ internal static class ServerInstruments
             "keva_server_read_index_duration_seconds",
             "How long reads wait until the leader has confirmed that it still leads.",
             ReadIndexBounds);
-        gateway.ReadIndexWaited = wait => waits.Record(wait.TotalSeconds);
+        gateway.ReadIndexWaited += wait => waits.Record(wait.TotalSeconds);
     }
 
     private static void AddLog(Meter meter, ClusterViewHolder views, GroupTotals groups)

@@ -109,7 +109,7 @@ internal sealed record NodeMeasurements(
     public IReadOnlyList<AccessToken> UsedTokens { get; init; } = [];
 
     /// <summary>Returns null until the folders are counted. Counting reads all keys, so call this only for a warning.</summary>
-    public Func<FolderModel?> PollLargestFolder { get; init; } = static () => null;
+    public required Func<FolderModel?> PollLargestFolder { get; init; }
 
     /// <summary>The size of the longest key together with the longest value.</summary>
     public long LargestWrite { get; init; }

@@ -34,7 +34,7 @@ internal sealed class AddressAttempts : IDisposable
     }
 
     /// <summary>Asked while the addresses are silent, because the host may have moved meanwhile.</summary>
-    public Func<IPAddress?> FindNewAddress { get; init; } = static () => null;
+    public required Func<IPAddress?> FindNewAddress { get; init; }
 
     /// <summary>Returns a connection to the first address that answers. Call this only once.</summary>
     /// <exception cref="IOException">No address answered in time. The message gives the error of each address.</exception>

@@ -11,7 +11,7 @@ namespace Keva.Node.Transport.Tcp;
 internal sealed class PeerResolver(Func<string, CancellationToken, Task<IPAddress[]>> resolveName)
 {
     /// <summary>Given the host and the port that a live node announces, returns the address of its gossip.</summary>
-    public Func<string, int, IPAddress?> FindByGossip { get; set; } = static (_, _) => null;
+    public required Func<string, int, IPAddress?> FindByGossip { get; init; }
 
     /// <exception cref="IOException">No address was found in time.</exception>
     public async Task<IPAddress[]> ResolveAsync(string host, int port, TimeSpan time, CancellationToken closing)

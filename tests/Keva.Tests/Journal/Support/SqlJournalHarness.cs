@@ -34,7 +34,7 @@ internal sealed class SqlJournalHarness : JournalHarness
             TimeSpan.FromMilliseconds(5),
             counters,
             () => TimeProvider.System.GetElapsedTime(0));
-        var plugin = new JournalPlugin("the journal", ActorProps.Create(() => new SqlJournalActor(setup)));
+        var plugin = new JournalPlugin("the journal", ActorProps.Create(() => new SqlJournalActor(setup)), () => default);
         var events = Events;
         Journal = new PluginJournal(
             system, plugin, events, () => counters.Current, () => SpinWait.SpinUntil(() => IsOver(counters, events), Deadline));

@@ -80,7 +80,7 @@ internal sealed class SqliteJournalHarness(bool asPlugin = false) : JournalHarne
         var props = KevaJournalActor.PropsOver(events => opened = new SqliteJournal(storage, path, events, Options));
         return new PluginJournal(
             ActorSystem.Create("keva"),
-            new JournalPlugin(path, props),
+            new JournalPlugin(path, props, () => default),
             listener,
             () => opened?.Statistics ?? default,
             () => opened?.Dispose());

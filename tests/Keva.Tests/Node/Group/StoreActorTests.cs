@@ -9,6 +9,7 @@ using Keva.Node.Group;
 using Keva.Node.Group.Checkpoints;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Journaling;
+using Keva.Node.Memory;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
@@ -50,7 +51,13 @@ public sealed class StoreActorTests
             HistoryBytes: 0,
             host.TimeProvider,
             NullLogger.Instance,
-            statistics);
+            statistics,
+            Observer: null)
+        {
+            ShowSpaces = _ => { },
+            Revisions = new(host.TimeProvider),
+            Memory = NodeMemory.Account.Standalone(),
+        };
         store = system.ActorOf(ActorProps.Create(() => new StoreActor(setup, other, other)), "store");
         world.RunUntilIdle();
     }

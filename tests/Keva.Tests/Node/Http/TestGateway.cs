@@ -75,6 +75,10 @@ internal sealed class TestGateway : IAsyncDisposable
         LockRequests = new LockRequests(TimeProvider.System),
         Usage = new NodeUsage(TimeProvider.System),
         Clock = TimeProvider.System,
+        NewId = () => (ulong)Random.Shared.NextInt64(),
+        AwaitMembers = () => Task.CompletedTask,
+        MeasureQuotas = () => [],
+        ReservedBytes = () => 0,
     };
 
     public static KevaHttpOptions OptionsFor(string host, int port) => new() { Host = host, Port = port, Settings = Defaults };

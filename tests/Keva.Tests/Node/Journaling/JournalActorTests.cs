@@ -24,13 +24,14 @@ public sealed class JournalActorTests
     public JournalActorTests()
     {
         var system = world.AddHost("n1").StartSystem("keva");
-        var plugin = new JournalPlugin("test", ScriptedActor.Props(static (actor, message) =>
+        var props = ScriptedActor.Props(static (actor, message) =>
         {
             if (message is Akka.Persistence.ReplayMessages replay)
             {
                 replay.PersistentActor.Tell(new Akka.Persistence.RecoverySuccess(0));
             }
-        }));
+        });
+        var plugin = new JournalPlugin("test", props, () => default);
         consensus = system.ActorOf(ScriptedActor.Props((_, message) => received.Add(message)));
         journal = system.ActorOf(ActorProps.Create(() => new JournalActor(new NodeId(1), plugin, NullLogger.Instance)));
 

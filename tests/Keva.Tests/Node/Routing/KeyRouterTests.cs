@@ -9,6 +9,7 @@ using Keva.Node.Services.Keys;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Spaces;
+using Keva.Store.Versions;
 using Keva.Tests.Node.Http;
 
 namespace Keva.Tests.Node.Routing;
@@ -26,7 +27,10 @@ public sealed class KeyRouterTests
     {
         var timeout = TimeSpan.FromSeconds(20);
         directory = new SpaceDirectory { Revisions = new RevisionClock(clock) };
-        var groups = new GroupStores(cluster, directory, timeout, clock, route => spaces[route]);
+        var groups = new GroupStores(cluster, directory, timeout, clock, route => spaces[route])
+        {
+            Merges = () => throw new NotSupportedException(),
+        };
         var coordinator = new CoordinatorClient(new ActorRegistry(), new ClusterViewHolder(cluster.View), timeout, clock, new());
         store = new KeyRouter(groups, directory, new SpaceReadiness(directory, clock), coordinator, timeout, clock);
     }
@@ -285,7 +289,8 @@ public sealed class KeyRouterTests
     public async Task A_key_can_be_watched_even_if_it_is_a_prefix_of_a_space_name(string key)
     {
         await CreateAsync("leaderboard/");
-        IKeyStore served = new CheckedStore(store, new WritePreparer(store), new RequestRules(maxKeyBytes: 100, maxValueBytes: 100));
+        var writes = new WritePreparer(store) { VersionRules = () => VersionRules.None };
+        IKeyStore served = new CheckedStore(store, writes, new RequestRules(maxKeyBytes: 100, maxValueBytes: 100));
 
         using var watch = await served.WatchKeyAsync(Bytes(key), (await served.GetAsync(Bytes(key))).StoreRevision, CancellationToken.None);
         await served.SetAsync(Bytes(key), default);

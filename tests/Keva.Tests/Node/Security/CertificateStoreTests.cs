@@ -45,7 +45,7 @@ public sealed class CertificateStoreTests : IDisposable
     public void Reloaded_certificates_and_authorities_are_logged_with_their_expiry()
     {
         var lines = new LogLines();
-        store.StartPolling(new ManualTime(), new SecuredCluster.NamedLines(lines, "host1"));
+        store.StartPolling(new ManualTime(), new SecuredCluster.NamedLines(lines, "host1"), () => null);
         store.Reload();
         Assert.Empty(lines.All);
 
@@ -122,7 +122,7 @@ public sealed class CertificateStoreTests : IDisposable
     public void A_certificate_that_other_nodes_would_refuse_does_not_replace_a_good_one(string node, int ageInDays, string reason)
     {
         var before = store.Current;
-        store.RequiredName = () => "host1";
+        store.StartPolling(TimeProvider.System, NullLogger.Instance, () => "host1");
         folder.Issue(node, "host1", TimeSpan.FromDays(ageInDays));
 
         store.Reload();
@@ -139,7 +139,7 @@ public sealed class CertificateStoreTests : IDisposable
         var before = store.Current;
         var time = new ManualTime();
         time.Advance(TimeProvider.System.GetUtcNow() - time.GetUtcNow());
-        store.StartPolling(time, NullLogger.Instance);
+        store.StartPolling(time, NullLogger.Instance, () => null);
 
         // Stop the timer, which would read the files thousands of times in a simulated day.
         store.Dispose();

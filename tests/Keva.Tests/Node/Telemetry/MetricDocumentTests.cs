@@ -180,7 +180,7 @@ public sealed partial class MetricDocumentTests : IDisposable
         using var directory = WorkingDirectory.Open(temporary.Path, node, new NodeId(1));
         using var log = new LogQueue(NullLoggerFactory.Instance, TimeProvider.System);
         await using var telemetry = new NodeTelemetry(
-            TelemetrySetupFactory.Create(settings), directory, TimeProvider.System, NullLogger.Instance);
+            TelemetrySetupFactory.Create(settings), directory, new(), TimeProvider.System, NullLogger.Instance);
         telemetry.Observe(new TelemetrySources
         {
             Views = new ClusterViewHolder(Views.Leading("host1")),

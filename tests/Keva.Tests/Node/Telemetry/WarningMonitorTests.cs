@@ -18,7 +18,10 @@ public sealed class WarningMonitorTests
         CheckpointDamage: null,
         Disk: null,
         TimeSpan.Zero,
-        []);
+        [])
+    {
+        PollLargestFolder = () => null,
+    };
 
     private readonly RecordingLogger log = new();
 

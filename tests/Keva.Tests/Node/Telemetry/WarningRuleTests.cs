@@ -28,7 +28,10 @@ public sealed class WarningRuleTests
         CheckpointDamage: null,
         new DiskUsage(100L << 30, 200L << 30, 1 << 20, 1 << 20),
         TimeSpan.Zero,
-        [("raft", 3), ("store", 0)]);
+        [("raft", 3), ("store", 0)])
+    {
+        PollLargestFolder = () => null,
+    };
 
     private static IWarningRule[] AllRules() =>
     [

@@ -132,7 +132,7 @@ public sealed class AddressAttemptsTests
     private static async Task<Socket> ConnectAsync(
         TimeSpan time, Func<IPAddress, CancellationToken, Task<Socket>> connect, CancellationToken closing = default)
     {
-        using var attempts = new AddressAttempts(time, connect, closing);
+        using var attempts = new AddressAttempts(time, connect, closing) { FindNewAddress = () => null };
         return await attempts.ConnectAsync([First, Second]).WaitAsync(RecordingPeers.Deadline);
     }
 

@@ -6,6 +6,7 @@ using Keva.Node.Gossip.Sockets;
 using Keva.Node.Hosting;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Transport;
+using Keva.Node.Transport.Tcp;
 using Keva.Raft.Membership;
 using Keva.Tests.Node.Security.Admission;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -31,9 +32,12 @@ internal sealed class TestNetwork(PeerNetworkOptions? options = null) : IPeerNet
     /// <summary>The settings for the actor system.</summary>
     public NodeSettings Settings { get; init; } = Defaults;
 
+    /// <summary>Knows names only from the name servers.</summary>
+    public static PeerResolver Resolver { get; } = new(Dns.GetHostAddressesAsync) { FindByGossip = (_, _) => null };
+
     /// <summary>Returns the default options with other settings.</summary>
     public static PeerNetworkOptions OptionsWith(Func<TransportSettings, TransportSettings> change) =>
-        new(change(Defaults.Transport), new TestAdmission().Peers);
+        new(change(Defaults.Transport), new TestAdmission().Peers, Resolver);
 
     /// <summary>Null until first use.</summary>
     public ActorSystem? Actors => actors?.Actors;

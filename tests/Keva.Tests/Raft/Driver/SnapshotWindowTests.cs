@@ -24,7 +24,7 @@ public sealed class SnapshotWindowTests
         leader.Machine.EntriesPerChunk = 1;
         leader.Receive(3, new HeartbeatRequest(new Term(1), new LogIndex(Chunks), 1, StateHashMark.None)).Machine.TakeCheckpoint();
         leader.Elect().Receive(2, new AppendEntriesRejected(leader.Term, new LogIndex(Chunks), EntryId.Zero, LogIndex.Zero));
-        leader.Driver.SnapshotWindow = follower.Driver.SnapshotWindow = static () => TenChunks;
+        leader.SnapshotWindow = follower.SnapshotWindow = TenChunks;
     }
 
     [Theory]
@@ -34,8 +34,8 @@ public sealed class SnapshotWindowTests
     [InlineData(0, TenChunks, 1, Chunks)]
     public void The_smaller_of_both_windows_limits_the_chunks_under_way(long ofLeader, long ofFollower, int underWay, int roundTrips)
     {
-        leader.Driver.SnapshotWindow = () => ofLeader;
-        follower.Driver.SnapshotWindow = () => ofFollower;
+        leader.SnapshotWindow = ofLeader;
+        follower.SnapshotWindow = ofFollower;
 
         Assert.Equal(roundTrips, Transfer(chunks => chunks));
         Assert.Equal((underWay, Chunks), (mostUnderWay, sent));

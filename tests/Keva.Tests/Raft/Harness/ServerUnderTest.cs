@@ -44,6 +44,9 @@ internal sealed class ServerUnderTest : IJournalPort, IPeerPort, IClientPort, IM
         TickInterval = TimeSpan.FromMilliseconds(10),
     };
 
+    /// <summary>For a core without a driver: all followers are equal, and reads never wait.</summary>
+    public static RaftPolicy PlainPolicy { get; } = new(IsLastResort: _ => false, HoldsReads: () => false);
+
     public NodeId Id { get; }
 
     public ClusterConfiguration Configuration { get; }
@@ -244,15 +247,24 @@ internal sealed class ServerUnderTest : IJournalPort, IPeerPort, IClientPort, IM
     /// <summary>The follower that should lead only if no other can.</summary>
     public NodeId LastChoice { get; set; }
 
+    /// <summary>How many bytes of a snapshot may be under way.</summary>
+    public long SnapshotWindow { get; set; }
+
+    /// <summary>The followers that have installed a snapshot after which the log no longer continues.</summary>
+    public List<NodeId> OutdatedSnapshots { get; } = [];
+
     private RaftDriver Start()
     {
         var recovered = Recovery.Combine(Disk.Recover(), Machine.Checkpoint, Configuration);
-        var core = new RaftCore(options, Id, recovered.HardState, recovered.Log, recovered.Configuration, new FixedRandom(electionDelay))
+        var policy = PlainPolicy with { IsLastResort = id => id == LastChoice };
+        var random = new FixedRandom(electionDelay);
+        var core = new RaftCore(options, Id, recovered.HardState, recovered.Log, recovered.Configuration, random, policy)
         {
-            IsLastResort = id => id == LastChoice,
             TrustsEveryLeader = !probesLeaders,
         };
-        return new RaftDriver(GroupId.Zero, options, core, new RaftPorts(this, this, Machine, Machine, this, this), recovered.Reset);
+        var ports = new RaftPorts(this, this, Machine, Machine, this, this);
+        var callbacks = new DriverCallbacks(_ => null, _ => null, () => SnapshotWindow, (_, _) => { }, OutdatedSnapshots.Add);
+        return new RaftDriver(GroupId.Zero, options, core, ports, callbacks, recovered.Reset);
     }
 
     private static IEnumerable<LogEntry> EntriesOf(RaftLog log)

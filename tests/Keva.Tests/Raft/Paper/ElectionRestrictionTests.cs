@@ -51,7 +51,8 @@ public sealed class ElectionRestrictionTests
             new HardState(new Term(3), NodeId.None),
             log,
             ClusterConfiguration.Empty,
-            new Random(1));
+            new Random(1),
+            ServerUnderTest.PlainPolicy);
         for (var tick = 0; tick < ServerUnderTest.Options.ElectionTicks; tick++)
         {
             core.Tick();

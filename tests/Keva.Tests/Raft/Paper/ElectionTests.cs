@@ -85,7 +85,8 @@ public sealed class ElectionTests
                 HardState.Initial,
                 new RaftLog(EntryId.Zero, [], LogIndex.Zero),
                 ServerUnderTest.Voters(1, 2, 3),
-                new Random(seed));
+                new Random(seed),
+                ServerUnderTest.PlainPolicy);
             var ticks = 0;
             while (core.Role == RoleKind.Follower)
             {

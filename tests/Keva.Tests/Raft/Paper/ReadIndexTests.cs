@@ -317,7 +317,8 @@ public sealed class ReadIndexTests
                 HardState.Initial,
                 new RaftLog(EntryId.Zero, [], LogIndex.Zero),
                 ServerUnderTest.Voters(1, 2, 3),
-                new Random(seed));
+                new Random(seed),
+                ServerUnderTest.PlainPolicy);
             core.Step(ServerUnderTest.Node(2), new HeartbeatRequest(new Term(1), LogIndex.Zero, 1, StateHashMark.None));
             return core;
         }

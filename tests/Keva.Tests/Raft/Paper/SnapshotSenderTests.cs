@@ -201,14 +201,12 @@ public sealed class SnapshotSenderTests
     public void The_leader_reports_a_snapshot_that_the_writes_have_outdated(int retainedBytes, bool isOutdated)
     {
         var leader = Snapshots.LeaderWithTrimmedLog(ServerUnderTest.Options with { RetainedLogBytesForFollowers = retainedBytes });
-        var reported = new List<NodeId>();
-        leader.Driver.SnapshotOutdated = reported.Add;
         leader.Propose("f").Propose("g").AnswerAppends(3);
         leader.Machine.TakeCheckpoint();
 
         Answer(leader, next: 0, installed: true);
 
-        Assert.Equal(isOutdated ? [new NodeId(2)] : [], reported);
+        Assert.Equal(isOutdated ? [new NodeId(2)] : [], leader.OutdatedSnapshots);
     }
 
     [Fact]

@@ -16,7 +16,7 @@ internal sealed class MembershipEndpoints(IClusterOperations cluster)
     private static readonly JsonBodyRules BodyRules = new(4_096)
     {
         MayBeEmpty = true,
-        CheckHeaders = static _ => null,
+        AcceptsAnyMediaType = true,
         Usage = """The body must be a JSON object such as {"member":"host2"}, or nothing.""",
     };
 

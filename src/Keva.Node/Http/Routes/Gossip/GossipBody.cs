@@ -11,6 +11,6 @@ internal static class GossipBody
     public static readonly JsonBodyRules BodyRules = new(MaxBytes)
     {
         TooLong = new KevaFailure(KevaError.ValueTooLarge, $"The body is longer than the {MaxBytes} bytes that are allowed.", MaxBytes),
-        CheckHeaders = static headers => JsonMediaType.Check(headers) ?? WritePreconditions.Check(headers),
+        ChecksPreconditions = true,
     };
 }

@@ -47,7 +47,7 @@ public sealed class QuotaGateTests
     private static int CountPassed(long used, Growth growth)
     {
         var memory = new NodeMemory(new MemoryBudgets { Quotas = [new Quota("app/", 1000)] }).Open(GroupId.Zero);
-        var gate = new QuotaGate(new QuotaMonitor(new NodeId(1), memory), memory);
+        var gate = new QuotaGate(new QuotaMonitor(new NodeId(1), memory), memory) { MayEvict = (_, _) => false };
         memory.QuotaBytes[0] = used;
         for (var passed = 0; passed < 1000; passed++)
         {

@@ -255,7 +255,10 @@ public sealed class WriteGateTests : IGatedLog
     }
 
     private WriteGate CreateGate(TimeSpan electionTimeout) =>
-        new(this, memory, new QuotaGate(new QuotaMonitor(new NodeId(1), memory), memory)) { ElectionTimeout = electionTimeout };
+        new(this, memory, new QuotaGate(new QuotaMonitor(new NodeId(1), memory), memory) { MayEvict = (_, _) => false })
+        {
+            ElectionTimeout = electionTimeout,
+        };
 
     private void Submit(TransactionStep step) =>
         gate.Submit(new Submission(NodeId.None, new Term(1), [new Proposal(new ProposalId(1, ++lastNumber), Command(step))]), now);

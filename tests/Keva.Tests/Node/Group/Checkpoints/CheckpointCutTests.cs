@@ -7,6 +7,7 @@ using Keva.Node.Dispatch;
 using Keva.Node.Group;
 using Keva.Node.Group.Checkpoints;
 using Keva.Node.Hosting.Settings;
+using Keva.Node.Memory;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
@@ -41,7 +42,13 @@ public sealed class CheckpointCutTests : IDisposable
             HistoryBytes: 2000,
             host.TimeProvider,
             NullLogger.Instance,
-            new StoreStatistics());
+            new StoreStatistics(),
+            Observer: null)
+        {
+            ShowSpaces = _ => { },
+            Revisions = new(host.TimeProvider),
+            Memory = NodeMemory.Account.Standalone(),
+        };
         setup.Revisions.Features = setup.Revisions.Features with { HasGroups = true };
         store =
             host.StartSystem("keva").ActorOf(ActorProps.Create(() => new StoreActor(setup, ActorRefs.Nobody, ActorRefs.Nobody)), "store");

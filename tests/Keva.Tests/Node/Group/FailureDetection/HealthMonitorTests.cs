@@ -175,6 +175,8 @@ public sealed class HealthMonitorTests
         now)
     {
         LogTime = id == leadership.Leader ? LeaderTime(now).ToUnixTimeMilliseconds() : 0,
+        FitnessOf = _ => default,
+        AddCapacity = report => report,
     };
 
     private FollowerStatus StatusOf(NodeId id) => new(

@@ -14,7 +14,10 @@ public sealed class KeyValueServiceTests
     {
         using var actors = new NodeActors();
         var service = new KeyValueService(
-            actors.Spawn((_, _) => { }), new ClusterViewHolder(Views.Leading("host1")), TimeSpan.FromMilliseconds(1), TimeProvider.System);
+            actors.Spawn((_, _) => { }), new ClusterViewHolder(Views.Leading("host1")), TimeSpan.FromMilliseconds(1), TimeProvider.System)
+        {
+            FindSuccessor = null,
+        };
 
         Assert.Equal(KevaError.NotReady, NodeActors.Wait(service.GetAsync("a"u8.ToArray())).Error?.Error);
         Assert.Equal(KevaError.NotReady, NodeActors.Wait(service.ListAsync(new KeyRange())).Error?.Error);

@@ -18,7 +18,7 @@ public sealed class OverloadedGatewayTests
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(10);
 
     private readonly WriteTracker<Sent> tracker =
-        new(new GatewayOptions(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(3), 1 << 30, Session));
+        new(TestGatewayOptions.Of(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(3), 1 << 30, Session));
 
     private readonly Queue<(ulong Sequence, int Bytes, TimeSpan At)> log = new();
     private readonly List<(Sent Write, KevaFailure? Failure, TimeSpan Took)> answers = [];

@@ -11,7 +11,7 @@ public sealed class ReadTrackerTests
     private static readonly TimeSpan Start = TimeSpan.FromSeconds(100);
     private static readonly TimeSpan LeaderWait = TimeSpan.FromSeconds(3);
 
-    private readonly ReadTracker<string> tracker = new(new GatewayOptions(TimeSpan.FromSeconds(5), LeaderWait, 1000, Session: 42));
+    private readonly ReadTracker<string> tracker = new(TestGatewayOptions.Of(TimeSpan.FromSeconds(5), LeaderWait, 1000, session: 42));
 
     private void Read(string key, ReadConsistency consistency = ReadConsistency.Linearizable, TimeSpan after = default) =>
         tracker.Add(new ClientRead(System.Text.Encoding.UTF8.GetBytes(key), consistency), key, Start + after);

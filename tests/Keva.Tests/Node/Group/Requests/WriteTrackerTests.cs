@@ -18,7 +18,7 @@ public sealed class WriteTrackerTests
     private static readonly TimeSpan Start = TimeSpan.FromSeconds(100);
 
     private readonly WriteTracker<string> tracker = new(
-        new GatewayOptions(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(3), 1000, Session));
+        TestGatewayOptions.Of(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(3), 1000, Session));
 
     private static ClientWrite Set(string key = "k", int size = 1, WriteRouting routing = WriteRouting.Forward) =>
         new(new SetCommand(System.Text.Encoding.UTF8.GetBytes(key), new byte[size]), routing);
@@ -51,7 +51,7 @@ public sealed class WriteTrackerTests
     [Fact]
     public void A_renewal_overtakes_waiting_writes_and_the_numbers_still_rise()
     {
-        var roomy = new WriteTracker<string>(new GatewayOptions(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(3), 64 << 20, Session));
+        var roomy = new WriteTracker<string>(TestGatewayOptions.Of(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(3), 64 << 20, Session));
         roomy.OnLeadership(new Leadership(new Term(1), Leader), true);
         Array.ForEach(["first", "second"], client => roomy.Add(Set(size: 1 << 20), client, Start));
         roomy.Add(new ClientWrite(Transaction.Of(TransactionStep.Touch("k"u8.ToArray(), 1000)), WriteRouting.Forward), "renewal", Start);

@@ -26,7 +26,8 @@ public sealed class SnapshotActorTests
     {
         var system = world.AddHost("n1").StartSystem("keva");
         consensus = system.ActorOf(ActorProps.Create(() => new Recorder(received)), "consensus");
-        var snapshots = ActorProps.Create(() => new SnapshotActor(checkpoints, ActorRefs.Nobody, chunkBytes: 1000, NullLogger.Instance));
+        var snapshots = ActorProps.Create(
+            () => new SnapshotActor(checkpoints, ActorRefs.Nobody, chunkBytes: 1000, NullLogger.Instance) { CollectGarbage = () => { } });
         parent = system.ActorOf(ActorProps.Create(() => new Parent(snapshots, failures)), "parent");
     }
 

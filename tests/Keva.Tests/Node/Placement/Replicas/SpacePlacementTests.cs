@@ -18,7 +18,7 @@ public sealed class SpacePlacementTests
     private static readonly TimeSpan ReplaceAfter = TimeSpan.FromMinutes(10);
 
     private readonly StoreReplica cluster = new();
-    private readonly SpacePlacement placement = new(ReplaceAfter);
+    private readonly SpacePlacement placement = new(ReplaceAfter) { IsStuck = _ => false };
     private readonly List<MemberView> members = [];
     private TimeSpan now;
 

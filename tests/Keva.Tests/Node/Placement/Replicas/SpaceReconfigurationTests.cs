@@ -27,9 +27,14 @@ public sealed class SpaceReconfigurationTests
         ClusterConfiguration.OfVoters(
             numbers.Select(number => new RaftMember(Id(number), $"host{number}", $"h{number}:1", $"h{number}:2")));
 
-    private SpaceAction? Next(bool isCommitted = true) =>
-        SpaceReconfiguration.Next(
-            new SpaceLeaderState(leader, space, configuration, isCommitted, serving.Contains, preferred) { Removed = removed });
+    private SpaceAction? Next(bool isCommitted = true) => SpaceReconfiguration.Next(StateOf(isCommitted));
+
+    private SpaceLeaderState StateOf(bool isCommitted) => new(leader, space, configuration, isCommitted, serving.Contains, preferred)
+    {
+        Removed = removed,
+        HasConfiguration = _ => true,
+        IsLastResort = _ => false,
+    };
 
     private void Want(params int[] numbers) => space = space with { Wanted = Encode(Voters(numbers)) };
 
@@ -58,7 +63,7 @@ public sealed class SpaceReconfigurationTests
         serving.UnionWith([Id(1), Id(2), Id(3), Id(4)]);
         Want(1, 2, 4);
         Do(Next());
-        var view = new SpaceLeaderState(leader, space, configuration, IsCommitted: true, serving.Contains, preferred) { Removed = removed };
+        var view = StateOf(isCommitted: true);
 
         Assert.Null(SpaceReconfiguration.Next(view with { HasConfiguration = member => member != Id(4) }));
         Assert.IsType<SpaceAction.Change>(SpaceReconfiguration.Next(view));

@@ -186,7 +186,8 @@ public sealed class ClusterRecoveryTests
         var recovery = Plan(LogOf(term: 9, Three, Command(1, 4), Command(2, 5)));
         var after = new RecoveredLog(recovery.Write.HardState!.Value, recovery.Start, recovery.Configuration, []);
         var server = Keva.Raft.Driver.Recovery.Combine(after, recovery.Start, recovery.Configuration);
-        var core = new RaftCore(new RaftOptions(), Host1.Id, server.HardState, server.Log, server.Configuration, new Random(1));
+        var policy = new RaftPolicy(IsLastResort: _ => false, HoldsReads: () => false);
+        var core = new RaftCore(new RaftOptions(), Host1.Id, server.HardState, server.Log, server.Configuration, new Random(1), policy);
 
         core.Campaign();
         var sequence = 0L;

@@ -3,13 +3,13 @@ using Keva.Node.Configuration;
 using Keva.Node.Contracts;
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
-using Keva.Node.Group.Requests;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Routing.Forwarding;
 using Keva.Node.Transport;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store.Spaces;
+using Keva.Tests.Node.Group.Requests;
 
 namespace Keva.Tests.Node.Routing.Forwarding;
 
@@ -20,11 +20,14 @@ internal static class RemoteSpace
 
     public static ForwardingSetup Setup(TimeSpan requestTimeout, TimeSpan leaderWait, TimeProvider clock, ulong session = 1) => new(
         new NodeId(1),
-        new GatewayOptions(requestTimeout, leaderWait, MaxQueuedBytes: 1 << 20, session),
+        TestGatewayOptions.Of(requestTimeout, leaderWait, maxQueuedBytes: 1 << 20, session),
         TimeSpan.FromMilliseconds(500),
         SettingsLoader.Load(new StartOptions()).Settings!.Transport,
         Inbound: null!,
-        clock);
+        clock)
+    {
+        OnWriteOverdue = () => { },
+    };
 
     /// <summary>Starts node 1's forwarder.</summary>
     public static IActorRef Start(ActorSystem system, ForwardingSetup setup)

@@ -8,6 +8,7 @@ using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Rounds;
 using Keva.Store.Spaces;
+using Keva.Tests.Node.Group.Requests;
 using Keva.Tests.Node.Placement.Moves;
 
 namespace Keva.Tests.Node.Routing.Rounds;
@@ -23,7 +24,7 @@ internal sealed class RoundCluster : IRoundPorts
     {
         Groups.Spread(parts: 3, "s/");
         Groups.Settle();
-        var options = new GatewayOptions(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(3), MaxQueuedBytes: 1 << 20, Session: 1);
+        var options = TestGatewayOptions.Of(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(3), maxQueuedBytes: 1 << 20, session: 1);
         Coordinator = new Coordinator(this, options, MaxBytes, Statistics);
     }
 

@@ -157,7 +157,7 @@ public sealed class RestartedNodeTests : IAsyncLifetime
         store.Failure = isLoading ? new KevaFailure(KevaError.Joining, "The node is loading its data.") : null;
         registry = new TokenRegistry(store, files, TimeProvider.System);
         var clients = new AnonymousClients(TimeProvider.System);
-        return new AccessGuard(all, registry, files, clients, TimeSpan.FromMilliseconds(1), NullLogger.Instance);
+        return new AccessGuard(all, registry, files, clients, TimeSpan.FromMilliseconds(1), NullLogger.Instance) { IsBlank = () => false };
     }, moreRoutes: [Backups]);
 
     private async Task RestartAsync(string[] anonymous, bool isLoading = false)

@@ -23,11 +23,15 @@ internal sealed class LinkedNode : IAsyncDisposable
         var name = $"host{id}";
         folder.Issue(name);
         var settings = SettingsLoader.Load(new StartOptions { Set = folder.SettingsOf(name) }).Settings!;
-        Options = new PeerNetworkOptions(settings.Transport with { HandshakeTimeout = TimeSpan.FromMinutes(1) }, new TestAdmission().Peers);
+        var transport = settings.Transport with { HandshakeTimeout = TimeSpan.FromMinutes(1) };
+        Options = new PeerNetworkOptions(transport, new TestAdmission().Peers, TestNetwork.Resolver);
         Certificates = new CertificateStore(settings.Security);
         Hello = new PeerHello("keva", new ClusterId(1), new NodeId(id), name, "", "", "", null);
         Inbound = new RecordingPeers(Hello);
-        Network = new RemotePeerNetwork(name, Hello.Node, change?.Invoke(Options) ?? Options, new PeerTls(Certificates));
+        Network = new RemotePeerNetwork(name, Hello.Node, change?.Invoke(Options) ?? Options, new PeerTls(Certificates))
+        {
+            AdoptGossip = null,
+        };
         Network.Listen("127.0.0.1", 0, Inbound);
         actors = StandaloneActorSystem.Start(settings, Network.Setup, Akka.Configuration.Config.Empty, NullLoggerFactory.Instance);
         Network.Attach(actors.Actors);

@@ -61,14 +61,13 @@ internal sealed class RepairPlanner
     /// <exception cref="ClusterRecoveryException">The nodes do not belong together, or nothing is left.</exception>
     public RepairPlan Plan(params IReadOnlyList<BackupInventory> backups)
     {
-        var compared = backups.Select(backup => backup.WithPositionsFrom(backups));
-        var plan = PlanWithoutLeftOut([.. compared.OrderBy(backup => backup.Place, StringComparer.Ordinal)]);
+        var plan = PlanWithoutLeftOut(new SourceChoice(backups));
 
         // No other step may come first: a recovery would end the quarantine, and the next run would use the node's replicas.
         return leftOut.Count == 0 ? plan : plan with { Steps = [.. leftOut.Select(node => new RepairStep.LeaveOut(node))] };
     }
 
-    private RepairPlan PlanWithoutLeftOut(BackupInventory[] backups)
+    private RepairPlan PlanWithoutLeftOut(SourceChoice choice)
     {
         if (LacksMembers)
         {
@@ -77,8 +76,8 @@ internal sealed class RepairPlanner
 
         if (basis is null)
         {
-            return backups.Length > 0
-                ? PlanNewCluster(backups)
+            return choice.HasBackups
+                ? PlanNewCluster(choice)
                 : throw new ClusterRecoveryException(
                     "no node with data was found. Name a running node with --address, a stopped one with --working-directory, "
                     + "or a backup with --backup");
@@ -87,22 +86,21 @@ internal sealed class RepairPlanner
         RequireOneCluster();
         var hasMajority = Leader is not null || HasMajority(basis.Main!, ClusterNodes);
         var main = SourceFrom(RaftGroup.MainName, hasMajority, new Copy(basis, basis.Main!));
-        var newer = Array.FindAll(backups, backup => !hasMajority && !IsLeaderNamed && backup.ReplacesMain(basis));
-        if (newer.MaxBy(backup => (backup.IsPreferred, backup.MainPosition)) is { } newest)
+        if (!hasMajority && !IsLeaderNamed && choice.ForMain(basis) is { } newest)
         {
             if (!CanKeepSpacesWith(newest))
             {
-                return PlanNewCluster(newer);
+                return PlanNewCluster(choice);
             }
 
             main = newest.SourceOf(RaftGroup.MainName);
         }
 
-        var sources = Spaces.Select(space => SourceOf(space, backups)).ToArray();
+        var sources = Spaces.Select(space => SourceOf(space, choice)).ToArray();
         var steps = hasMajority ? StepsToRejoin() : StepsToRecover(main.Backup);
         return new RepairPlan([main, .. sources], [.. Losses(sources)], steps.Count > 0 ? steps : StepsToReplace(sources))
         {
-            ForeignBackup = Array.Find(backups, backup => backup.IsForeignTo(basis))?.Description,
+            ForeignBackup = choice.FindForeignTo(basis)?.Description,
         };
     }
 
@@ -166,7 +164,7 @@ internal sealed class RepairPlanner
         orderby stored.Replica!.Last.Term descending, stored.Replica!.Last.Index descending
         select new Copy(node, stored.Replica!);
 
-    private GroupSource SourceOf(StoredGroupModel space, BackupInventory[] backups)
+    private GroupSource SourceOf(StoredGroupModel space, SourceChoice choice)
     {
         var best = CopiesOf(space).FirstOrDefault();
         if (space.Refill == StoredGroupModel.IsRebuilt)
@@ -185,10 +183,7 @@ internal sealed class RepairPlanner
 
         // A backup no longer lists a group whose keys have all moved away.
         var isDrained = !homes.Groups.Contains(space.Name, StringComparer.Ordinal);
-        var backup = backups.Where(one => one.Has(space.Name) || isDrained)
-            .Where(one => !isComplete || one.Replaces(basis!, space, best!.Replica))
-            .MaxBy(one => (one.IsPreferred, !one.IsForeignTo(basis!), one.PositionOf(space.Name)));
-        if (backup is not null)
+        if (choice.ForGroup(basis!, space, isComplete ? best!.Replica : null, isDrained) is { } backup)
         {
             return backup.SourceOf(space.Name);
         }
@@ -240,10 +235,9 @@ internal sealed class RepairPlanner
         }
     }
 
-    private RepairPlan PlanNewCluster(BackupInventory[] backups)
+    private RepairPlan PlanNewCluster(SourceChoice choice)
     {
-        // A missing space waits for a later run, but the keys of a missing part would look deleted.
-        var backup = backups.MaxBy(one => (one.IsPreferred, one.HasAllParts, one.MainPosition))!;
+        var backup = choice.ForNewCluster(basis);
         var isForeign = basis is null || backup.IsForeignTo(basis);
         var newer =
             from node in nodes

@@ -50,5 +50,7 @@ internal sealed record ReplicaModel(
 /// <summary>An entry of a Raft log. Of two logs, the one whose last entry is greater is more up to date.</summary>
 internal sealed record LogEntryModel(long Term, long Index)
 {
+    public static LogEntryModel Max(LogEntryModel one, LogEntryModel other) => other.IsAfter(one) ? other : one;
+
     public bool IsAfter(LogEntryModel other) => Term > other.Term || (Term == other.Term && Index > other.Index);
 }

@@ -134,6 +134,7 @@ internal sealed class BackupRun
         var judge = new RestoreJudge(cluster, writers.Disk, clients, random.Fork());
         judge.CompareBackups();
         judge.CheckMoments();
+        judge.CheckPositions();
         judge.CheckHistory();
         judge.CheckRenewals(writers.Clocks.Readings[^1].Time);
         var times = new TimeJudge(cluster, judge, clients, writers.Clocks, random.Fork());

@@ -1,9 +1,11 @@
 using System.Text;
+using Keva.Api;
 using Keva.Node.Backups.Files;
 using Keva.Node.Backups.Moments;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
 using Keva.Store.Backups;
+using Keva.Store.Spaces;
 using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Backups;
@@ -80,6 +82,27 @@ internal sealed class RestoreJudge(SimulatedCluster cluster, SimulatedBackupDisk
             {
                 CheckRenewals(Build(point), answeredBefore: write.Begun, now);
             }
+        }
+    }
+
+    /// <summary>A repair compares positions. So of two states that differ by a write, the later one must have a later position.</summary>
+    public void CheckPositions()
+    {
+        foreach (var write in clients.Writes.Where(_ => random.Chance(10.0 / clients.Writes.Count)))
+        {
+            // Backups have positions of their own, so both states must come from one backup.
+            if (TryFind(Files, new RestoreTarget(Revision: write.Revision - 1)) is not { } point
+                || TryFind(Files with { Backups = [point.Backup] }, new RestoreTarget(Revision: write.Revision)) is not { } next)
+            {
+                continue;
+            }
+
+            var (before, after) = (Build(point), Build(next));
+            var hasWrite = after.Keys.Values.Any(key => key.ModRevision == write.Revision);
+            var known = PositionsOf(before.Description).ToDictionary(StringComparer.Ordinal);
+            var isLater = PositionsOf(after.Description).Any(group => !known.TryGetValue(group.Key, out var earlier)
+                || (after.Description.UpperBoundOf(group.Key) ?? group.Value).IsAfter(earlier));
+            Require(!hasWrite || isLater, "backups: a write advances a position", $"revision {write.Revision}, from {point.Backup.File}");
         }
     }
 
@@ -210,6 +233,10 @@ internal sealed class RestoreJudge(SimulatedCluster cluster, SimulatedBackupDisk
 
     private static string Describe(StoredBackup backup) =>
         $"{backup.File} (chain {backup.Description.Chain?.Id}, term {backup.Description.TermIdentity})";
+
+    private static IEnumerable<KeyValuePair<string, LogEntryModel>> PositionsOf(BackupDescription description) => description.Groups
+        .Select(group => KeyValuePair.Create(group.Prefix, group.Last))
+        .Append(KeyValuePair.Create(RaftGroup.MainName, description.Main!));
 
     private static string ShapeOf(BackupDescription description) =>
         $"{string.Join(' ', description.Groups.Select(group => (group.Prefix, group.Group, group.Replicas)))} "

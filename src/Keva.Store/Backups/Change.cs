@@ -24,7 +24,7 @@ internal enum ChangeKind : byte
     /// <summary>The value is a new <see cref="GroupList"/>.</summary>
     Groups = 6,
 
-    /// <summary>The value is a <see cref="GroupPosition"/>: at that log entry, the group had the revision.</summary>
+    /// <summary>A <see cref="PositionRecord"/>.</summary>
     Applied = 7,
 
     /// <summary>

@@ -16,12 +16,19 @@ internal interface IChangeSink
 /// Turns what happens to the records of a state into <see cref="Change"/>s. All replicas of a group get the same changes from the same
 /// entry, whatever their settings are. So a reader can continue at another replica, even in the middle of an entry.
 /// </summary>
-/// <param name="isMain">Whether the state is that of group 0.</param>
-internal sealed class ChangeRecorder(IChangeSink sink, bool isMain)
+/// <param name="group">The number of the state's Raft group.</param>
+internal sealed class ChangeRecorder(IChangeSink sink, uint group)
 {
+    private const long NoChange = long.MaxValue;
+
     private SpaceTable spaces = SpaceTable.Empty;
     private long index;
     private long revisionBefore;
+
+    // The lowest revision among the changes of the present entry.
+    private long firstRevision;
+
+    private bool IsMain => group == RaftGroup.Main.Number;
 
     /// <summary>
     /// Returns false if the group has ended. Its keys may still expire there, but keys of the same names may live in another group by then.
@@ -29,7 +36,8 @@ internal sealed class ChangeRecorder(IChangeSink sink, bool isMain)
     public bool BeginEntry(StateMachine state)
     {
         (spaces, index, revisionBefore) = (state.Spaces, state.AppliedIndex + 1, state.Revision);
-        return isMain || spaces.IsEmpty;
+        firstRevision = NoChange;
+        return IsMain || spaces.IsEmpty;
     }
 
     /// <inheritdoc cref="RecordTable.BeginCall"/>
@@ -39,7 +47,7 @@ internal sealed class ChangeRecorder(IChangeSink sink, bool isMain)
     {
         if (IsBackedUp(record))
         {
-            sink.Add(index, Describe(ChangeKind.Set, record.ModRevision, record) with { Value = record.Value.Span });
+            Add(Describe(ChangeKind.Set, record.ModRevision, record) with { Value = record.Value.Span });
         }
         else if (!previous.IsNone)
         {
@@ -51,7 +59,7 @@ internal sealed class ChangeRecorder(IChangeSink sink, bool isMain)
     {
         if (IsBackedUp(removed))
         {
-            sink.Add(index, new Change(kind == KeyChangeKind.Ended ? ChangeKind.Expired : ChangeKind.Deleted, revision)
+            Add(new Change(kind == KeyChangeKind.Ended ? ChangeKind.Expired : ChangeKind.Deleted, revision)
             {
                 Key = removed.KeySpan,
             });
@@ -62,7 +70,7 @@ internal sealed class ChangeRecorder(IChangeSink sink, bool isMain)
     {
         if (IsBackedUp(record))
         {
-            sink.Add(index, Describe(ChangeKind.Renewed, Math.Max(revisionBefore, record.ModRevision), record));
+            Add(Describe(ChangeKind.Renewed, Math.Max(revisionBefore, record.ModRevision), record));
         }
     }
 
@@ -70,17 +78,41 @@ internal sealed class ChangeRecorder(IChangeSink sink, bool isMain)
     public void OnRangeRemoved(KeyInterval keys, long revision)
     {
         var layout = spaces.IsEmpty ? spaces.StoredLayout : spaces.Layout;
-        sink.Add(index, new DeletedRange(keys, spaces.Self, layout).ToChange(revision));
+        Add(new DeletedRange(keys, spaces.Self, layout).ToChange(revision));
     }
 
+    /// <summary>Ends the entry's changes, if it has any, with the entry's position.</summary>
     public void EndEntry(StateMachine state)
     {
-        var after = state.Spaces;
-        if (!isMain || ReferenceEquals(spaces, after))
+        if (IsMain && !ReferenceEquals(spaces, state.Spaces))
+        {
+            OnTableChanged(state);
+        }
+
+        // A move changes no key, but a replica that has missed a step must not pass for as new as the saved changes.
+        var hasMoved = spaces.StoredLayout?.Number != state.Spaces.StoredLayout?.Number;
+        if (firstRevision == NoChange && !hasMoved)
         {
             return;
         }
 
+        var position = new PositionRecord(group, index, state.AppliedTerm, state.Revision)
+        {
+            FirstIndex = index,
+            FirstRevision = Math.Min(firstRevision, state.Revision),
+        };
+        sink.Add(index, position.ToChange(stackalloc byte[PositionRecord.ValueSize]));
+    }
+
+    private void Add(in Change change)
+    {
+        firstRevision = Math.Min(firstRevision, change.Revision);
+        sink.Add(index, change);
+    }
+
+    private void OnTableChanged(StateMachine state)
+    {
+        var after = state.Spaces;
         if (spaces.IsInRepair || after.IsInRepair || !after.HasSameRefills(spaces))
         {
             sink.Break(index);
@@ -89,13 +121,13 @@ internal sealed class ChangeRecorder(IChangeSink sink, bool isMain)
         // The keys of a deleted space vanish with its group.
         foreach (var dropped in spaces.All.Where(space => !space.IsPart && after.Named(space.Name) is null))
         {
-            sink.Add(index, new DeletedRange(KeyInterval.ForPrefix(dropped.Prefix), dropped.Name, spaces.Layout).ToChange(state.Revision));
+            Add(new DeletedRange(KeyInterval.ForPrefix(dropped.Prefix), dropped.Name, spaces.Layout).ToChange(state.Revision));
         }
 
         var groups = GroupList.Of(after).Encode();
         if (!groups.AsSpan().SequenceEqual(GroupList.Of(spaces).Encode()))
         {
-            sink.Add(index, new Change(ChangeKind.Groups, state.Revision) { Value = groups });
+            Add(new Change(ChangeKind.Groups, state.Revision) { Value = groups });
         }
     }
 

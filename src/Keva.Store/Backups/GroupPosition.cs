@@ -12,6 +12,4 @@ internal sealed record GroupPosition(uint Group, long Index, long Term)
     public static GroupPosition Read(FieldReader reader) => new((uint)reader.Number(uint.MaxValue), reader.Number(), reader.Number());
 
     public FieldWriter Write(FieldWriter writer) => writer.Number(Group).Number(Index).Number(Term);
-
-    public Change ToChange(long revision) => new(ChangeKind.Applied, revision) { Value = Write(new FieldWriter()).ToArray() };
 }

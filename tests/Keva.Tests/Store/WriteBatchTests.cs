@@ -51,7 +51,7 @@ public sealed class WriteBatchTests
     {
         var state = new StateMachine();
         var saved = new SavedChanges();
-        var recorder = new ChangeRecorder(saved, isMain: true);
+        var recorder = new ChangeRecorder(saved, group: 0);
         List<KeyChange> watched = [];
         foreach (var command in commands)
         {
@@ -66,8 +66,15 @@ public sealed class WriteBatchTests
     {
         public List<string> All { get; } = [];
 
-        public void Add(long index, in Change change) => All.Add(
-            $"{change.Kind} {change.Revision} {Convert.ToHexString(change.Key)} {Convert.ToHexString(change.Value)} {change.EndsAt}");
+        public void Add(long index, in Change change)
+        {
+            // A batch is one log entry, so only its positions differ.
+            if (change.Kind != ChangeKind.Applied)
+            {
+                var (key, value) = (Convert.ToHexString(change.Key), Convert.ToHexString(change.Value));
+                All.Add($"{change.Kind} {change.Revision} {key} {value} {change.EndsAt}");
+            }
+        }
 
         public void Break(long index) => All.Add("break");
     }

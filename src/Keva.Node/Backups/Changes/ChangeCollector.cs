@@ -18,7 +18,7 @@ internal sealed class ChangeCollector(ChangeSource source, ChainWriter writer, L
     // Under a steady flood, the caller still gets its turn.
     private static readonly TimeSpan MaxDrainTime = TimeSpan.FromMilliseconds(500);
 
-    private readonly List<GroupCursor> cursors = [new GroupCursor(RaftGroup.Main.Number, RaftGroup.MainName, position: null)];
+    private readonly List<GroupCursor> cursors = [new GroupCursor(RaftGroup.Main.Number, RaftGroup.MainName, position: null, writer)];
     private long layoutNumber = source.LayoutNumber;
 
     /// <summary>The chain has the changes of all groups up to this revision.</summary>
@@ -54,11 +54,11 @@ internal sealed class ChangeCollector(ChangeSource source, ChainWriter writer, L
     /// <exception cref="IOException">Changes are gone, or the directory fails.</exception>
     public async Task<long> DrainAsync()
     {
-        // A move changes no key, but a replica that has missed it must not pass for as new as the backup.
+        // After a move, a repair may replace all replicas with the backup. It must then see that the backup covers the idle groups.
         if (layoutNumber != source.LayoutNumber)
         {
             layoutNumber = source.LayoutNumber;
-            cursors.ForEach(cursor => cursor.HasUnplacedChanges = true);
+            cursors.ForEach(cursor => cursor.Positions.IsHeadDue = true);
         }
 
         var begun = now();
@@ -99,19 +99,22 @@ internal sealed class ChangeCollector(ChangeSource source, ChainWriter writer, L
                 unread.AddRange(Follow(change, isNew: true));
             }
 
-            if (!change.IsOfKey || !leftOut.Contains(change.Key))
+            if (change.Kind == ChangeKind.Applied)
+            {
+                cursor.Positions.OnEntry(PositionRecord.From(change));
+            }
+            else if (change.IsOfKey && leftOut.Contains(change.Key))
+            {
+                cursor.Positions.OnLeftOut();
+            }
+            else
             {
                 writer.Add(change);
-                cursor.HasUnplacedChanges = true;
+                cursor.Positions.OnSaved();
             }
         }
 
-        if (page.Head is { } head && cursor.HasUnplacedChanges)
-        {
-            writer.Add(new GroupPosition(cursor.Group, head.Index, head.Term).ToChange(head.Revision));
-            cursor.HasUnplacedChanges = false;
-        }
-
+        cursor.Positions.OnPageEnd(page);
         return unread;
     }
 
@@ -128,7 +131,8 @@ internal sealed class ChangeCollector(ChangeSource source, ChainWriter writer, L
         GroupCursor[] added =
         [
             .. groups.Where(group => cursors.TrueForAll(cursor => cursor.Group != group.Start.Group))
-                .Select(group => new GroupCursor(group.Start.Group, group.Name, isNew ? FeedPosition.After(group.Start.Index) : null)),
+                .Select(group =>
+                    new GroupCursor(group.Start.Group, group.Name, isNew ? FeedPosition.After(group.Start.Index) : null, writer)),
         ];
         cursors.AddRange(added);
         return added;

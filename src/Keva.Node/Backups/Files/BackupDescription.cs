@@ -20,6 +20,14 @@ internal sealed record BackupDescription(string Cluster, string ClusterId, strin
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal LogEntryModel? Main { get; init; }
 
+    /// <summary>
+    /// In a backup that was built from changes: the groups of which it may have changes beyond their stated positions, each with the last
+    /// entry that can have made such a change. Null up to release 1.3.0.
+    /// </summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyDictionary<string, LogEntryModel>? UpperBounds { get; init; }
+
     /// <summary>In a scheduled backup: the identity of group 0's term. Null if it is unknown, as up to release 1.1.0.</summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -78,6 +86,16 @@ internal sealed record BackupDescription(string Cluster, string ClusterId, strin
 
     internal bool HasSpreadKeys => Parts is [_, ..];
 
+    /// <summary>
+    /// Whether an earlier release has built the backup from the changes of several groups, and so may understate any position. Only a built
+    /// backup has a scheduled backup's term, but neither its chain nor its time of opening.
+    /// </summary>
+    internal bool LacksUpperBounds => this is { Ordered: true, TermIdentity: not null, Chain: null, OpenedAt: null, UpperBounds: null };
+
+    /// <summary>The last entry of the group from which the backup can have a change; null if that is the group's stated position.</summary>
+    internal LogEntryModel? UpperBoundOf(string group) =>
+        LacksUpperBounds ? new LogEntryModel(long.MaxValue, long.MaxValue) : UpperBounds?.GetValueOrDefault(group);
+
     /// <param name="groups">The spaces and parts, in the order of their names.</param>
     /// <param name="layout">Null if the cluster has none.</param>
     internal BackupDescription With(IReadOnlyList<BackupSpace> groups, Layout? layout) => this with
@@ -104,6 +122,7 @@ internal sealed record BackupDescription(string Cluster, string ClusterId, strin
             return description is { Revision: >= 0 and <= MaxRevision }
                 && BackupSpace.AreValid(description.Spaces ?? [])
                 && description.Chain?.IsValid != false
+                && description.UpperBounds?.Values.All(bound => bound is not null) != false
                 && (description.Without ?? []).All(prefix => prefix is { Length: > 0 })
                 && description.Versioned is null or { Count: <= VersionRules.MaxCount }
                 && (description.Versioned ?? []).All(prefix => prefix is { Length: > 0 and <= VersionRule.MaxPrefixBytes })

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Serialization;
+using Keva.Api;
 using Keva.Node.Placement.Replicas;
 using Keva.Raft;
 using Keva.Store.Layouts;
@@ -25,6 +26,9 @@ internal sealed record BackupSpace(
 
     [JsonIgnore]
     public EntryId Applied => new(new LogIndex(LastIndex), new Term(LastTerm));
+
+    [JsonIgnore]
+    public LogEntryModel Last => new(LastTerm, LastIndex);
 
     public static bool IsPartName(string name) => Home.IsPartName(Encoding.UTF8.GetBytes(name));
 

@@ -8,19 +8,23 @@ using Keva.Store.Spaces;
 
 namespace Keva.Node.Backups.Moments;
 
-/// <summary>
-/// Follows the groups and the rules from a backup to a later moment. The groups' log entries may be a little too early, but never too late.
-/// So a repair never takes the built backup for newer than it is.
-/// </summary>
+/// <summary>Follows the groups, their positions and the rules from a backup to a later moment.</summary>
 internal sealed class ReplayedDescription(RestorePoint point)
 {
     private readonly BackupDescription start = point.Backup.Description;
-    private readonly Dictionary<uint, GroupPosition> positions = [];
+    private readonly Dictionary<uint, ReplayedPosition> positions = [];
     private readonly SortedSet<string> versioned = new(point.Backup.Description.Versioned ?? [], StringComparer.Ordinal);
     private GroupList? groups;
 
     public void Add(in Change change)
     {
+        if (change.Kind == ChangeKind.Applied)
+        {
+            var position = PositionRecord.From(change);
+            PositionOf(position.Group).Add(position);
+            return;
+        }
+
         if (change.Revision <= start.Revision || change.Revision > point.Moment.Revision)
         {
             return;
@@ -29,10 +33,6 @@ internal sealed class ReplayedDescription(RestorePoint point)
         if (change.Kind == ChangeKind.Groups)
         {
             groups = GroupList.Decode(change.Value.ToArray());
-        }
-        else if (change.Kind == ChangeKind.Applied && GroupPosition.Decode(change.Value.ToArray()) is { } position)
-        {
-            positions[position.Group] = position;
         }
         else if (change.IsOfKey && change.Key.StartsWith(SystemKeys.VersionRules.Span))
         {
@@ -43,14 +43,15 @@ internal sealed class ReplayedDescription(RestorePoint point)
 
     public BackupDescription Build()
     {
-        var spaces = groups?.Groups.Where(group => group.IsInUse).Select(Describe) ?? start.Groups;
+        var spaces = (groups?.Groups.Where(group => group.IsInUse).Select(Describe) ?? start.Groups).ToArray();
         var description = start.With([.. spaces.Select(WithPosition)], groups?.Wanted).WithVersioned([.. versioned]);
         return description with
         {
             Time = point.Moment.Time.UtcDateTime,
             Revision = point.Moment.Revision,
             Release = NodeVersion.Text,
-            Main = positions.GetValueOrDefault(RaftGroup.Main.Number) is { } main ? new LogEntryModel(main.Term, main.Index) : start.Main,
+            Main = start.Main is null ? null : PositionOf(RaftGroup.Main.Number).LastFrom(start.Main),
+            UpperBounds = start.Chain is null ? start.UpperBounds : FindUpperBounds(spaces),
             Rules = groups is null ? start.Rules : description.Rules,
             Ordered = groups is { Groups.Count: > 0 } ? true : start.Ordered,
             Chain = null,
@@ -65,6 +66,41 @@ internal sealed class ReplayedDescription(RestorePoint point)
         return known with { Replicas = group.HasManyReplicas ? Space.ManyReplicas : 0 };
     }
 
-    private BackupSpace WithPosition(BackupSpace space) =>
-        positions.GetValueOrDefault(space.Group) is { } last ? space with { LastTerm = last.Term, LastIndex = last.Index } : space;
+    private BackupSpace WithPosition(BackupSpace space)
+    {
+        var last = PositionOf(space.Group).LastFrom(space.Last);
+        return space with { LastTerm = last.Term, LastIndex = last.Index };
+    }
+
+    /// <param name="spaces">With their positions at the start.</param>
+    private Dictionary<string, LogEntryModel> FindUpperBounds(BackupSpace[] spaces)
+    {
+        var bounds = new Dictionary<string, LogEntryModel>(StringComparer.Ordinal);
+        Add(RaftGroup.MainName, RaftGroup.Main.Number, start.Main ?? new(0, 0));
+        foreach (var space in spaces)
+        {
+            Add(space.Prefix, space.Group, space.Last);
+        }
+
+        return bounds;
+
+        void Add(string name, uint group, LogEntryModel first)
+        {
+            if (PositionOf(group).UpperBoundFrom(first) is { } bound)
+            {
+                bounds[name] = bound;
+            }
+        }
+    }
+
+    private ReplayedPosition PositionOf(uint group)
+    {
+        if (!positions.TryGetValue(group, out var position))
+        {
+            position = new ReplayedPosition(point.Moment.Revision);
+            positions[group] = position;
+        }
+
+        return position;
+    }
 }

@@ -10,7 +10,7 @@ namespace Keva.Node.Group.Feeds;
 /// a reader that falls too far behind learns that changes are gone. The store actor writes, and <see cref="ChangeFeeds"/> reads.
 /// </summary>
 /// <param name="state">Says whether the replica is <see cref="FeedState.Live"/>, or must not be read at all.</param>
-internal sealed class ChangeFeed(ChangeFeeds node, bool isMain, Func<FeedState> state) : IChangeSink
+internal sealed class ChangeFeed(ChangeFeeds node, uint group, Func<FeedState> state) : IChangeSink
 {
     private readonly Queue<FeedChunk> chunks = new();
     private ChangeRecorder? recorder;
@@ -29,8 +29,10 @@ internal sealed class ChangeFeed(ChangeFeeds node, bool isMain, Func<FeedState> 
 
     public FeedChunk? Oldest => chunks.TryPeek(out var oldest) ? oldest : null;
 
+    private bool IsMain => group == RaftGroup.Main.Number;
+
     /// <summary>Begins a batch of entries. Returns null if nobody wants its changes.</summary>
-    public ChangeRecorder? BeginBatch() => recorder = node.IsWanted ? recorder ?? new ChangeRecorder(this, isMain) : null;
+    public ChangeRecorder? BeginBatch() => recorder = node.IsWanted ? recorder ?? new ChangeRecorder(this, group) : null;
 
     public void EndBatch(StateMachine applied) => Publish(applied, hasAllChanges: recorder is not null);
 
@@ -81,14 +83,14 @@ internal sealed class ChangeFeed(ChangeFeeds node, bool isMain, Func<FeedState> 
             return FeedPage.Missing;
         }
 
-        present = isMain || spaces.IsEmpty ? present : FeedState.Ended;
+        present = IsMain || spaces.IsEmpty ? present : FeedState.Ended;
         if (after is { } position)
         {
             return from.IsAfter(position) ? new FeedPage(FeedState.Compacted) : ReadPage(present, position, maxBytes);
         }
 
         var groups = new ArrayBufferWriter<byte>();
-        if (isMain)
+        if (IsMain)
         {
             new Change(ChangeKind.Groups, head.Revision) { Value = GroupList.Of(spaces).Encode() }.AppendTo(groups);
         }

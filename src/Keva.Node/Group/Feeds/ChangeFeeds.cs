@@ -45,7 +45,7 @@ internal sealed class ChangeFeeds(NodeMemory memory, TimeProvider clock)
         lock (Gate)
         {
             feeds.GetValueOrDefault(group)?.Clear(default);
-            return feeds[group] = new ChangeFeed(this, isMain: group == 0, state);
+            return feeds[group] = new ChangeFeed(this, group, state);
         }
     }
 

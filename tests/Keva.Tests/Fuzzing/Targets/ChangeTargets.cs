@@ -46,7 +46,7 @@ internal static class ChangeTargets
         new DeletedRange(KeyInterval.ForPrefix("a/"u8.ToArray()), "a/", layout).ToChange(9).AppendTo(changes);
         var groups = new GroupList([new ListedGroup("a/", new GroupPosition(1, 5, 2), HasManyReplicas: false, IsInUse: true)], layout);
         new Change(ChangeKind.Groups, 9) { Value = groups.Encode() }.AppendTo(changes);
-        new GroupPosition(1, 6, 2).ToChange(9).AppendTo(changes);
+        new PositionRecord(1, 6, 2, 9).ToChange(new byte[PositionRecord.ValueSize]).AppendTo(changes);
         new Change(ChangeKind.Moment, 9) { EndsAt = 10_000, Version = 9_900, CreateRevision = 9_400 }.AppendTo(changes);
         return changes.WrittenSpan.ToArray();
     }

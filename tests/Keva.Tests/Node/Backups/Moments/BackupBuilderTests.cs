@@ -79,13 +79,13 @@ public sealed class BackupBuilderTests : IDisposable
     }
 
     [Fact]
-    public async Task A_built_backup_names_no_log_entry_whose_changes_it_lacks()
+    public async Task A_built_backup_names_the_log_entry_of_its_last_change()
     {
         var chain = new SampleChain(directory.Path).Run(Set("a", "1"));
         chain.BackUp();
         chain.Run(Set("a", "2")).Save().Run(Set("a", "3")).Run(Set("a", "4")).Save();
 
-        foreach (var (revision, index) in new[] { (1, 1), (2, 2), (3, 2), (4, 4) })
+        foreach (var (revision, index) in new[] { (1, 1), (2, 2), (3, 3), (4, 4) })
         {
             var built = await BuildAsync(directory.Path, await FindAsync(directory.Path, new RestoreTarget(revision)));
             Assert.Equal(index, (await DescribeAsync(built)).Main!.Index);

@@ -31,7 +31,7 @@ internal sealed class SampleChain : IChangeSink
     {
         (this.directory, this.node, this.cluster) = (directory, node, cluster);
         name = new ChangeFileName($"{node}-{cluster}", Backup: 0, chain, Number: 1, IsFinished: true);
-        recorder = new ChangeRecorder(this, isMain: true);
+        recorder = new ChangeRecorder(this, group: 0);
         state.SummarizeRemovalsAbove(1 << 20);
     }
 
@@ -87,7 +87,6 @@ internal sealed class SampleChain : IChangeSink
     public SampleChain Save()
     {
         Now += TimeSpan.FromSeconds(1);
-        new GroupPosition(0, state.AppliedIndex, 1).ToChange(Revision).AppendTo(frame);
         new MomentRecord(Revision, Now, HasProofs ? Now : null, HasProofs ? CurrentUntil : null).ToChange().AppendTo(frame);
         CurrentUntil = Now;
         using var file = new FileStream(Path, FileMode.Append);

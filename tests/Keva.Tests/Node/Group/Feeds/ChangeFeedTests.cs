@@ -94,7 +94,10 @@ public sealed class ChangeFeedTests
         var changes = page.Changes.Span;
         while (Change.TryRead(ref changes, out var change))
         {
-            keys.Add(Encoding.UTF8.GetString(change.Key));
+            if (change.IsOfKey)
+            {
+                keys.Add(Encoding.UTF8.GetString(change.Key));
+            }
         }
 
         return keys;

@@ -23,7 +23,7 @@ internal sealed class PodVolumes(SimulatedCluster cluster, SimulatedMachine mach
 
     IBackupDisk IBackupVolume.Disk => Backups;
 
-    public BackupSurvey Survey => new([Backups], long.MaxValue);
+    public BackupSurvey Survey => new([Backups], long.MaxValue, CreateScratchFile);
 
     /// <summary>The steps that the node has taken.</summary>
     public List<RecoveryAction> Steps { get; } = [];

@@ -1,7 +1,9 @@
+using System.Text;
 using Keva.Node.Backups.Moments;
 using Keva.Node.Gateway;
 using Keva.Node.Recovery.Offline;
 using Keva.Node.Security;
+using Keva.Simulator.Backups;
 using Keva.Simulator.Losses;
 using Keva.Simulator.World;
 using Keva.Store;
@@ -82,8 +84,18 @@ internal sealed class RecoveryRules(SimulatedCluster cluster, OperatorTerminal t
     {
         var disk = pod.Volumes.Backups;
         var catalog = terminal.Run("reading backups", () => BackupCatalog.ReadAsync(disk, CancellationToken.None));
-        var files = catalog.Clusters.FirstOrDefault(one => one.Id == lost && one.Backups.Any(backup => backup.IsComplete));
+        var files = catalog.Clusters.FirstOrDefault(one => one.Id == lost);
         if (files is null || disk.IsDamaged)
+        {
+            return;
+        }
+
+        foreach (var partial in files.Backups.Where(backup => !backup.IsComplete))
+        {
+            NotePartialBackup(pod, partial);
+        }
+
+        if (!files.Backups.Any(backup => backup.IsComplete))
         {
             return;
         }
@@ -93,6 +105,19 @@ internal sealed class RecoveryRules(SimulatedCluster cluster, OperatorTerminal t
         if (revision >= token?.Revision)
         {
             knowersOfToken.Add(pod.Machine.Name);
+        }
+    }
+
+    // The file's content says which keys it has, so the rule needs no layout.
+    private void NotePartialBackup(SupervisedNode pod, StoredBackup partial)
+    {
+        var content = BackupContent.Read(pod.Volumes.Backups.OpenRead(partial.File));
+        foreach (var key in keys)
+        {
+            if (content.Keys.GetValueOrDefault(key.Key) is { } saved)
+            {
+                copies.Add((key, pod.Machine.Name, partial.File, KeyLedger.VersionOf(Encoding.Latin1.GetBytes(saved.Value))));
+            }
         }
     }
 

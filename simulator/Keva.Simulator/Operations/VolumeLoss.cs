@@ -110,6 +110,11 @@ internal sealed class VolumeLoss
         }
 
         Write(TimeSpan.FromSeconds(15));
+        if (random.Chance(0.7))
+        {
+            new GroupOutage(cluster, fleet, random.Fork()).TryBegin(client, stale);
+        }
+
         return stale;
     }
 

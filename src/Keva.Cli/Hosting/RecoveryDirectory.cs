@@ -116,7 +116,7 @@ internal sealed class RecoveryDirectory(NodeSettings settings) : IRecoveryDirect
 
     private async Task TakeAsync(RecoveryStep step)
     {
-        var backups = new BackupSurvey(BackupsOnDisk.DisksOf(settings), long.MaxValue);
+        var backups = new BackupSurvey(BackupsOnDisk.DisksOf(settings), long.MaxValue, CreateScratchFile);
         var run = new RecoveryRun(this, backups, settings.Identity, RandomId.Next, TimeProvider.System);
         try
         {

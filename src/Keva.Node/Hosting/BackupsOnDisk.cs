@@ -32,9 +32,15 @@ internal sealed class BackupsOnDisk(NodeSettings settings, WorkingDirectory work
     }
 
     /// <summary>Creates a file in the given working directory that vanishes when it is closed.</summary>
-    public static Stream CreateScratchFile(string directory) => PrivateFile.Open(
-        Path.Combine(directory, ScratchName),
-        new() { Mode = FileMode.Create, Access = FileAccess.ReadWrite, Share = FileShare.Delete, Options = FileOptions.DeleteOnClose });
+    public static Stream CreateScratchFile(string directory)
+    {
+        // An earlier scratch file may still be open. It keeps its content without its name.
+        var path = Path.Combine(directory, ScratchName);
+        File.Delete(path);
+        return PrivateFile.Open(
+            path,
+            new() { Mode = FileMode.Create, Access = FileAccess.ReadWrite, Share = FileShare.Delete, Options = FileOptions.DeleteOnClose });
+    }
 
     public BackupDirectory OpenDirectory() => OpenDirectory(DirectoryPath, TimeProvider.System, IsOwnFolder);
 

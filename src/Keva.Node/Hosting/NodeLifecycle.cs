@@ -199,7 +199,7 @@ internal sealed class NodeLifecycle(NodeSettings settings, NodePorts ports) : IA
     private Reconciler CreateReconciler(NodeServices services, ActorRegistry actors)
     {
         var storage = ports.Backups;
-        var survey = new BackupSurvey(storage.Disks, ports.Memory.Budgets.MaxDataBytes);
+        var survey = new BackupSurvey(storage.Disks, ports.Memory.Budgets.MaxDataBytes, storage.CreateScratchFile);
         var stop = ending.Token;
         var foreignSeeds = ports.Statistics.Gossip.ForeignSeeds;
         return new Reconciler(new ReconcilerSetup(services.Operations, actors, ports.Identities, foreignSeeds, ports.Clock, ports.Logger)

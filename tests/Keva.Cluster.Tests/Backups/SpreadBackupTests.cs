@@ -90,6 +90,9 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
         Assert.Contains($"'{lost[0]}'", made.Errors, StringComparison.Ordinal);
         var refused = await KevaProcess.RunAsync("restore", partial, "--working-directory", directory.Sub("restored"));
         Assert.Contains("nothing was restored", refused.Errors, StringComparison.Ordinal);
+        var combined = directory.Sub("combined.backup");
+        Assert.Equal(0, (await KevaProcess.RunAsync("backup", "build", partial, whole, "--output", combined)).ExitCode);
+        Assert.Equal(expected, await RecordsOfAsync(await File.ReadAllBytesAsync(combined)));
         Assert.Equal(0, (await KevaProcess.RunAsync("cluster", "recover", "--working-directory", node.DataDirectory, "--yes")).ExitCode);
         node.Start();
         await node.WaitUntilReadyAsync();

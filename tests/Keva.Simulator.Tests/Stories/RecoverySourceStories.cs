@@ -228,31 +228,47 @@ public sealed class RecoverySourceStories
         AssertServesSpreadKeys(set, "new");
     });
 
-    [Fact]
-    public void A_newer_backup_that_lacks_a_space_is_skipped_only_with_the_operators_consent() => StatefulSet.Run(5, set =>
-    {
-        set.First.CreateSpace("s/");
-        set.First.WaitForWholeSpaces();
-        set.First.SetWhenServed("a", "old");
-        var holders = set.Cluster.ReplicasOf("s/")[..2];
-        var saver = set.Wanted.First(pod => !holders.Contains(pod.Node));
-        saver.BackUp();
-        var lost = set.Lose(Array.FindAll(set.Pods, pod => holders.Contains(pod.Node)));
-        set.WaitForWarning($"recover={lost}");
-        saver.Node.SetWhenServed("a", "new");
-        var settings = new BackupSettings("backups", TimeSpan.FromSeconds(20), Keep: 3);
-        saver.StartBackups(settings);
-        set.Cluster.Wait(TimeSpan.FromMinutes(3));
-        Assert.True(saver.Volumes.Backups.List(prefix: "").Count > 1, "the scheduler has written no backup");
+    [Theory]
+    [InlineData("s/", false)]
+    [InlineData("k/", false)]
+    [InlineData("k/", true)]
+    public void Each_group_gets_its_newest_state_if_the_newest_backup_lacks_a_group(string prefix, bool hasSurvivor) =>
+        StatefulSet.Run(5, set =>
+        {
+            if (prefix == "s/")
+            {
+                set.First.CreateSpace(prefix);
+            }
+            else
+            {
+                set.First.Spread(prefix, 1);
+            }
 
-        set.Lose([saver, .. set.Wanted.Except([saver])]);
-        set.Desire(5, $"recover = '{lost}'");
-        set.WaitForWarning("lacks a space or a part");
-        set.Desire(5, $"recover = '{lost}'\nsource = '{AdvisedSource(set)}'");
+            set.First.WaitForWholeSpaces();
+            Array.ForEach(["a", "deleted", $"{prefix}a"], key => set.First.SetWhenServed(key, "old"));
+            set.Cluster.Wait(TimeSpan.FromSeconds(30));
+            var holders = set.Cluster.ReplicasOf(prefix == "s/" ? prefix : "part:0");
+            var others = Array.FindAll(set.Wanted, pod => !holders.Contains(pod.Node));
+            var saver = others[0];
+            saver.BackUp();
+            var lost = set.Lose(Array.FindAll(set.Pods, pod => holders[..2].Contains(pod.Node)));
+            set.WaitForWarning($"recover={lost}");
+            saver.Node.SetWhenServed("a", "new");
+            Assert.Null(saver.Node.Call("a deletion", services => services.Keys.DeleteAsync(ScriptedNode.Bytes("deleted"))).Error);
+            var settings = new BackupSettings("backups", TimeSpan.FromSeconds(20), Keep: 3);
+            saver.StartBackups(settings);
+            set.Cluster.Wait(TimeSpan.FromMinutes(3));
+            Assert.True(saver.Volumes.Backups.List(prefix: "").Count > 1, "the scheduler has written no backup");
 
-        set.WaitUntilWhole();
-        Assert.Equal("old", set.First.GetWhenServed("a"));
-    });
+            set.Lose([saver, .. set.Wanted.Except(hasSurvivor ? others : [saver])]);
+            set.Desire(5, $"recover = '{lost}'");
+
+            set.WaitUntilWhole();
+            set.First.WaitForWholeSpaces();
+            Assert.Equal("new", set.First.GetWhenServed("a"));
+            Assert.Null(set.First.GetWhenServed("deleted"));
+            Assert.Equal("old", set.First.GetWhenServed($"{prefix}a"));
+        });
 
     [Fact]
     public void A_space_that_was_deleted_after_the_survivor_stopped_blocks_no_recovery() => StatefulSet.Run(3, set =>

@@ -43,7 +43,7 @@ internal static class RepairCommand
         var preferred = new Option<string?>("--prefer-backup-of")
         {
             HelpName = "cluster id",
-            Description = "let the backup of this other cluster replace the replicas of groups without a majority",
+            Description = "let the backup of this cluster replace replicas without a majority, if Keva cannot tell which is newer",
         };
         var yes = new Option<bool>("--yes") { Description = "confirm that the lost nodes are stopped, and repair without asking" };
         var node = new NodeOptions(printsNothing: true) { IsAboutOneNode = true };

@@ -77,6 +77,22 @@ internal sealed class RepairText(IReadOnlyList<string> backupPaths)
 
     private static string DirectoryOf(SurvivingNode node) => ShellWords.Quote(node.Directory ?? "DIRECTORY");
 
+    private static string DescribeNewCluster(BackupInventory backup)
+    {
+        var file = ShellWords.Quote(backup.Place);
+        var combine = "";
+        if (backup.Fillers.Count > 0)
+        {
+            var earlier = backup.Fillers.Select(filler => ShellWords.Quote(filler.Backup!.Place)).Distinct(StringComparer.Ordinal);
+            combine = $"combine the backups: keva backup build {file} {string.Join(' ', earlier)} --output combined.backup. Then ";
+            file = "combined.backup";
+        }
+
+        return $"{combine}stop all nodes, and move their directories aside. Make the first node of a new cluster with: "
+            + $"keva restore {file} --working-directory DIRECTORY --node-identity NAME. If one node cannot hold all "
+            + $"keys, start an empty cluster instead, and run: keva restore {file} --spread";
+    }
+
     private string FormatManualSteps(IReadOnlyList<RepairStep> steps) => steps.Any(step => step is RepairStep.Manual)
         ? $"{FormatList("You must:", steps.OfType<RepairStep.Manual>().Select(Describe))}\n{RerunAdvice}"
         : "";
@@ -117,10 +133,7 @@ internal sealed class RepairText(IReadOnlyList<string> backupPaths)
         RepairStep.LeaveOut { Node: var node } =>
             $"leave out {node.Name}, which is in quarantine. {(node.IsRunning ? "Stop it, and keep" : "Keep")} its directory, which may "
             + "have the only copy of some writes. To continue its history instead, stop all nodes, and name only that directory",
-        RepairStep.RestoreCluster { Backup.Place: var path } =>
-            "stop all nodes, and move their directories aside. Make the first node of a new cluster with: "
-            + $"keva restore {ShellWords.Quote(path)} --working-directory DIRECTORY --node-identity NAME. If one node cannot hold all "
-            + $"keys, start an empty cluster instead, and run: keva restore {ShellWords.Quote(path)} --spread",
+        RepairStep.RestoreCluster { Backup: var backup } => DescribeNewCluster(backup),
         RepairStep.GiveUp { Group: var group, HasLayout: var hasLayout } =>
             $"add --backup with a backup that has {NameOf(group)}. Or give up its keys: keva space "
             + (hasLayout ? $"rebuild {ShellWords.Quote(group)} --empty" : $"delete {ShellWords.Quote(group)} --force --yes"),

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Keva.Api;
 using Keva.Store.Layouts;
+using Keva.Store.Spaces;
 using Keva.Store.Versions;
 
 namespace Keva.Node.Backups.Files;
@@ -56,6 +57,14 @@ internal sealed record BackupDescription(string Cluster, string ClusterId, strin
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<BackupRule>? Rules { get; init; }
 
+    /// <summary>
+    /// In a backup that has <see cref="Rules"/>, and lacks a group: the record of the layout. During a move, the rules do not say which
+    /// keys are missing. Null up to release 1.3.0.
+    /// </summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal byte[]? Homes { get; init; }
+
     /// <summary>True if the cluster's groups shared one order of revisions, so that a restored cluster must do so, too.</summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -86,6 +95,15 @@ internal sealed record BackupDescription(string Cluster, string ClusterId, strin
 
     internal bool HasSpreadKeys => Parts is [_, ..];
 
+    internal bool IsComplete => !Groups.Any(group => group.IsMissing);
+
+    /// <summary>
+    /// Greater for a later backup. The backup of a replaced replica has no group 0. Without one order of revisions, two backups may have
+    /// the same revision.
+    /// </summary>
+    internal (bool HasMain, long Revision, long? Term, long? Index, bool IsComplete) Recency =>
+        (Main is not { Index: 0 }, Revision, Main?.Term, Main?.Index, IsComplete);
+
     /// <summary>
     /// Whether an earlier release has built the backup from the changes of several groups, and so may understate any position. Only a built
     /// backup has a scheduled backup's term, but neither its chain nor its time of opening.
@@ -96,6 +114,14 @@ internal sealed record BackupDescription(string Cluster, string ClusterId, strin
     internal LogEntryModel? UpperBoundOf(string group) =>
         LacksUpperBounds ? new LogEntryModel(long.MaxValue, long.MaxValue) : UpperBounds?.GetValueOrDefault(group);
 
+    /// <summary>Returns null if the backup does not list the space or part.</summary>
+    internal BackupSpace? Find(string group) => Groups.FirstOrDefault(saved => saved.Prefix == group);
+
+    /// <summary>Says which group had each key; null if the backup does not say.</summary>
+    internal Layout? FindLayout() => Rules is null && Parts is null
+        ? Layout.FromSpaces(Groups.Select(space => space.Prefix))
+        : LayoutCodec.DecodeRecord(Homes)?.Layout;
+
     /// <param name="groups">The spaces and parts, in the order of their names.</param>
     /// <param name="layout">Null if the cluster has none.</param>
     internal BackupDescription With(IReadOnlyList<BackupSpace> groups, Layout? layout) => this with
@@ -103,6 +129,7 @@ internal sealed record BackupDescription(string Cluster, string ClusterId, strin
         Spaces = groups.Where(group => !group.IsPart).ToArray() is [_, ..] spaces ? spaces : null,
         Parts = groups.Where(group => group.IsPart).ToArray() is [_, ..] parts ? parts : null,
         Rules = layout?.Rules.All.Select(BackupRule.Of).ToArray(),
+        Homes = layout is not null && groups.Any(group => group.IsMissing) ? LayoutCodec.Encode(RaftGroup.MainName, layout) : null,
     };
 
     internal BackupDescription WithVersioned(IReadOnlyList<string> prefixes) => this with { Versioned = prefixes is [] ? null : prefixes };

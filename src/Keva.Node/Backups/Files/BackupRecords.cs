@@ -8,11 +8,11 @@ namespace Keva.Node.Backups.Files;
 /// </summary>
 internal readonly struct BackupRecords
 {
-    private readonly ReadOnlyMemory<byte> bytes;
+    internal BackupRecords(ReadOnlyMemory<byte> bytes) => Bytes = bytes;
 
-    internal BackupRecords(ReadOnlyMemory<byte> bytes) => this.bytes = bytes;
+    public ReadOnlyMemory<byte> Bytes { get; }
 
-    public Enumerator GetEnumerator() => new(bytes.Span);
+    public Enumerator GetEnumerator() => new(Bytes.Span);
 
     public ref struct Enumerator
     {

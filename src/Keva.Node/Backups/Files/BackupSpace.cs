@@ -8,6 +8,10 @@ using Keva.Store.Spaces;
 
 namespace Keva.Node.Backups.Files;
 
+/// <summary>The backup from which a <see cref="BackupCombination"/> has taken a group.</summary>
+/// <param name="Time">In UTC.</param>
+internal sealed record EarlierState(long Revision, DateTime Time);
+
 /// <summary>A space or a part in the description of a backup.</summary>
 /// <param name="Prefix">The prefix of the space's keys.</param>
 /// <param name="Group">The number of the space's Raft group.</param>
@@ -20,6 +24,10 @@ internal sealed record BackupSpace(
     /// <summary>How many replicas the group should have; 0 for the default.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Replicas { get; init; }
+
+    /// <summary>Null if the group's keys are as new as the backup.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public EarlierState? From { get; init; }
 
     [JsonIgnore]
     public bool IsPart => IsPartName(Prefix);

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using Keva.Journal;
 using Keva.Node.Backups.Changes;
@@ -15,20 +14,16 @@ namespace Keva.Node.Backups.Moments;
 /// <param name="progress">Called often, with a function that describes the progress.</param>
 internal sealed class BackupBuilder(IBackupDisk disk, RestorePoint point, Action<Func<string>> progress) : IDisposable
 {
-    private const int FrameBytes = 64 << 10;
-
     private readonly LeftOutPrefixes leftOut = new(point.Backup.Without);
-    private readonly BackupWriter writer = new();
-    private readonly ArrayBufferWriter<byte> records = new();
-    private int recordCount;
+    private readonly BackupRecordWriter writer = new();
 
     /// <summary>Only the keys with this prefix go into the result.</summary>
     public ReadOnlyMemory<byte> Prefix { get; init; }
 
     /// <summary>How many keys of users the result has.</summary>
-    public long Keys { get; private set; }
+    public long Keys => writer.Keys;
 
-    public long Bytes { get; private set; }
+    public long Bytes => writer.Bytes;
 
     /// <summary>Unless this returns, the target is no whole backup.</summary>
     /// <exception cref="BackupException">The earlier backup is damaged.</exception>
@@ -41,10 +36,9 @@ internal sealed class BackupBuilder(IBackupDisk disk, RestorePoint point, Action
             var description = ReadChanges(sorter, cancellation);
             progress(() => $"sorting {CountText.Of(sorter.Count, "change")}");
             sorter.Sort(cancellation);
-            Write(target, writer.Begin(description));
-            await MergeAsync(new ChangeMerge(sorter), target, cancellation);
-            Flush(target);
-            Write(target, writer.End());
+            writer.Begin(target, description);
+            await MergeAsync(new ChangeMerge(sorter), cancellation);
+            writer.End();
             return description;
         }
         catch (StorageException exception)
@@ -92,7 +86,7 @@ internal sealed class BackupBuilder(IBackupDisk disk, RestorePoint point, Action
             : isInTime && change.Kind == ChangeKind.RangeDeleted;
     }
 
-    private async Task MergeAsync(ChangeMerge merge, Stream target, CancellationToken cancellation)
+    private async Task MergeAsync(ChangeMerge merge, CancellationToken cancellation)
     {
         await using var file = disk.OpenRead(point.Backup.File);
         using var backup = new BackupReader(file, point.Backup.File);
@@ -107,63 +101,43 @@ internal sealed class BackupBuilder(IBackupDisk disk, RestorePoint point, Action
             {
                 while (merge.HasKeyBefore(stored.Key))
                 {
-                    AddNew(merge, target, cancellation);
+                    AddNew(merge, cancellation);
                 }
 
                 var record = stored;
                 if (merge.TryUpdate(ref record))
                 {
-                    Add(record, target);
+                    Add(record);
                 }
             }
         }
 
         while (merge.HasMore)
         {
-            AddNew(merge, target, cancellation);
+            AddNew(merge, cancellation);
         }
     }
 
-    private void AddNew(ChangeMerge merge, Stream target, CancellationToken cancellation)
+    private void AddNew(ChangeMerge merge, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
         if (merge.TryTakeNew(out var record))
         {
-            Add(record, target);
+            Add(record);
         }
     }
 
-    private void Add(BackupRecord record, Stream target)
+    private void Add(BackupRecord record)
     {
         if (!record.Key.StartsWith(Prefix.Span) || leftOut.Contains(record.Key))
         {
             return;
         }
 
-        record.Write(records.GetSpan(record.Size));
-        records.Advance(record.Size);
-        recordCount++;
-        Keys += record.IsOfUser ? 1 : 0;
-        if (records.WrittenCount >= FrameBytes)
+        var hasFilledFrame = writer.Add(record);
+        if (hasFilledFrame)
         {
-            Flush(target);
             progress(() => $"writing: {CountText.Of(Keys, "key")}");
         }
-    }
-
-    private void Flush(Stream target)
-    {
-        if (recordCount > 0)
-        {
-            Write(target, writer.AddEncoded(records.WrittenSpan, recordCount));
-            records.ResetWrittenCount();
-            recordCount = 0;
-        }
-    }
-
-    private void Write(Stream target, ReadOnlyMemory<byte> bytes)
-    {
-        target.Write(bytes.Span);
-        Bytes += bytes.Length;
     }
 }

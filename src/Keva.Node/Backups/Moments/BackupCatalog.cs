@@ -9,7 +9,7 @@ namespace Keva.Node.Backups.Moments;
 /// <param name="HasKeys">Whether it has a key of a user.</param>
 internal sealed record StoredBackup(string File, long Bytes, BackupDescription Description, bool HasKeys)
 {
-    public bool IsComplete => !Description.Groups.Any(group => group.IsMissing);
+    public bool IsComplete => Description.IsComplete;
 
     /// <summary>A node counts its backups, whatever its clock says. Null for a file with another name.</summary>
     public long? Number { get; } = BackupName.Parse(File, $"{Description.Node}-{Description.ClusterId}")?.Number;

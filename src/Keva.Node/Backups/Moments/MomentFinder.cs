@@ -262,7 +262,7 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
         if (cluster.Backups.LastOrDefault(backup => !backup.IsComplete && backup.Moment.Revision > latest.Moment.Revision) is { } partial)
         {
             yield return $"a newer backup has {partial.Moment}, but is not used, because it lacks a space or a part. "
-                + $"To restore that backup, name it instead of the directory: {PathOf(partial)}";
+                + $"Give that backup to a repair, too, or combine it with this state (keva backup build FILE FILE): {PathOf(partial)}";
         }
     }
 

@@ -71,7 +71,7 @@ internal sealed class GroupRecovery(ReconcilerSetup setup, InventoryTaker stock)
         try
         {
             // If some backups are damaged, the operator's source only allows the recovery to go on. The plan then considers all backups.
-            var hasDamage = nodes.Any(node => node.HasProblem || node.SkipsPartialBackup);
+            var hasDamage = nodes.Any(node => node.HasProblem);
             var plan = MakePlan(nodes, hasDamage ? null : desired.Source);
             if (FindObstacle(plan, nodes, desired.Source) is { } obstacle)
             {

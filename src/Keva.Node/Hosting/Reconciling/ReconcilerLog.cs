@@ -27,7 +27,8 @@ internal static partial class ReconcilerLog
         var source = plan.Sources.First(one => one.Group == group);
         if (source.Backup is { Description: var backup } saved)
         {
-            Restored(logger, name, saved.Place, new Moment(backup.Revision, backup.TakenAt));
+            var revision = backup.Find(group)?.From?.Revision ?? backup.Revision;
+            Restored(logger, name, saved.Place, new Moment(revision, saved.TimeOf(group)));
             foreach (var prefix in saved.LeftOut)
             {
                 LeftOut(logger, prefix, name);

@@ -183,7 +183,8 @@ internal sealed class RepairPlanner
 
         // A backup no longer lists a group whose keys have all moved away.
         var isDrained = !homes.Groups.Contains(space.Name, StringComparer.Ordinal);
-        if (choice.ForGroup(basis!, space, isComplete ? best!.Replica : null, isDrained) is { } backup)
+        var replica = isComplete ? SourceState.Of(best!.Node.Name, space.Group, best.Replica) : null;
+        if (choice.ForGroup(basis!, space.Name, replica, isDrained) is { } backup)
         {
             return backup.SourceOf(space.Name);
         }
@@ -245,7 +246,7 @@ internal sealed class RepairPlanner
             where stored.Replica is not null && !backup.Covers(basis ?? node, stored, stored.Replica)
             select new RepairLoss(LossKind.NewerReplica, stored.Name, node.Name, stored.Replica!);
         var all = backup.SourceOf(RaftGroup.MainName) with { Keys = backup.Keys.Values.Sum() };
-        return new RepairPlan([all], [.. newer], [new RepairStep.RestoreCluster(backup)])
+        return new RepairPlan([all, .. backup.Fillers], [.. newer], [new RepairStep.RestoreCluster(backup)])
         {
             ForeignBackup = isForeign ? backup.Description : null,
         };

@@ -12,15 +12,12 @@ internal sealed record BackupFindings(IReadOnlyList<SavedCluster> Saved, BuiltSt
 /// <summary>A backup that was built from a directory's files.</summary>
 /// <param name="Fits">Whether the node has the memory for all keys.</param>
 /// <param name="Warnings">What the files may have had beyond this state.</param>
-internal sealed record BuiltState(BackupDescription Description, bool Fits, IReadOnlyList<string> Warnings)
-{
-    /// <summary>Whether a later backup is not used, because it lacks a space or a part. It may have the newest state of group 0.</summary>
-    public bool SkipsPartialBackup { get; init; }
-}
+internal sealed record BuiltState(BackupDescription Description, bool Fits, IReadOnlyList<string> Warnings);
 
 /// <summary>Reads a node's backup directories after a loss. Every method may block.</summary>
 /// <param name="maxBytes">How much data the node can hold.</param>
-internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxBytes)
+/// <param name="createScratchFile">Creates a file that vanishes when it is closed.</param>
+internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxBytes, Func<Stream> createScratchFile)
 {
     private const int MaxClusters = 4;
 
@@ -32,7 +29,9 @@ internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxByt
     // The successor's files keep changing, and a build reads all keys.
     private Build? lastBuild;
 
-    /// <param name="wanted">The newest state is built and checked for the first of these clusters that has a complete backup.</param>
+    /// <param name="wanted">
+    /// The newest state is built and checked for the first of these clusters that has a complete backup, or else any backup.
+    /// </param>
     public async Task<BackupFindings> RunAsync(IReadOnlyList<string> wanted, CancellationToken cancellation)
     {
         List<SavedCluster> saved = [];
@@ -58,7 +57,8 @@ internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxByt
                 clusters.AddRange(catalog.Clusters);
             }
 
-            var lost = wanted.FirstOrDefault(id => clusters.Exists(cluster => cluster.Id == id && HasCompleteBackup(cluster)));
+            var lost = wanted.FirstOrDefault(id => clusters.Exists(cluster => cluster.Id == id && HasCompleteBackup(cluster)))
+                ?? wanted.FirstOrDefault(id => clusters.Exists(cluster => cluster.Id == id && cluster.Backups.Count > 0));
             var namesOfLost = clusters.Where(cluster => cluster.Id == lost).SelectMany(NamesOf).ToHashSet(StringComparer.Ordinal);
             var filesOfLost = Array.FindAll(files, file => namesOfLost.Contains(file.Name));
             if (lastBuild is null || !lastBuild.Files.SequenceEqual(filesOfLost))
@@ -80,8 +80,8 @@ internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxByt
     }
 
     /// <summary>
-    /// Writes a backup of the cluster's newest state that can be read. The state is null if there is no complete backup of the cluster. The
-    /// problem names damage that may hide a later state.
+    /// Writes a backup with the newest state of each Raft group that can be read. The state is null if there is no backup of the cluster.
+    /// The problem names a file that may have a later state.
     /// </summary>
     /// <exception cref="IOException">The files contradict each other, or the target cannot be written.</exception>
     public async Task<(BuiltState? State, string? Problem)> BuildAsync(string cluster, Stream target, CancellationToken cancellation)
@@ -93,33 +93,20 @@ internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxByt
             sources.AddRange(catalog.Clusters.Where(files => files.Id == cluster).Select(files => (disk, files)));
         }
 
-        string? damage = null;
-        var damagedRevision = 0L;
-        while (FindNewest(sources, cancellation) is { } newest)
+        var (whole, problem) = await BuildWholeAsync(sources, target, cancellation);
+        var (partials, damage) = await FindPartialsAsync(sources, whole?.Description.Revision ?? -1, cancellation);
+        problem ??= damage;
+        if (partials.Count == 0)
         {
-            using var builder = new BackupBuilder(newest.Disk, newest.Point, static _ => { });
-            try
-            {
-                var built = await builder.BuildAsync(target, cancellation);
-                var fits = builder.Bytes + (builder.Keys * KeyOverhead) <= maxBytes;
-                var skipsPartial = sources.SelectMany(source => source.Files.Backups)
-                    .Any(backup => !backup.IsComplete && backup.Moment.Revision > built.Revision);
-                var state = new BuiltState(built, fits, newest.Point.Warnings) { SkipsPartialBackup = skipsPartial };
-                var isOlderThanDamaged = built.Revision < damagedRevision;
-                return (state, isOlderThanDamaged ? damage : newest.Problem);
-            }
-            catch (BackupException exception)
-            {
-                // An earlier backup and its changes often lead to the same state.
-                damage ??= exception.Message;
-                damagedRevision = Math.Max(damagedRevision, newest.Point.Moment.Revision);
-                sources = sources.ConvertAll(source => (source.Disk, source.Files.Without(newest.Point.Backup)));
-                target.SetLength(0);
-                target.Position = 0;
-            }
+            return (whole, problem);
         }
 
-        return (null, damage);
+        if (whole is not null && partials[0].Backup.Description.FindLayout() is null)
+        {
+            return (whole, problem ?? DescribeOlderPartial(partials[0], whole.Description));
+        }
+
+        return (await CombineAsync(sources, partials, target, cancellation), problem);
     }
 
     /// <summary>Like <see cref="BuildAsync"/>. Returns the file, or closes it and fails.</summary>
@@ -134,6 +121,61 @@ internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxByt
         {
             await file.DisposeAsync();
             throw;
+        }
+    }
+
+    private static void Empty(Stream target)
+    {
+        target.SetLength(0);
+        target.Position = 0;
+    }
+
+    private static string DescribeOlderPartial(PartialBackup partial, BackupDescription whole) =>
+        $"{Path.Combine(partial.Disk.Path, partial.Backup.File)} is newer than the last complete state, "
+        + $"{new Moment(whole.Revision, whole.TakenAt)}. But it lacks a space or a part, and its release did not record which keys that "
+        + "group had. You can restore its keys after the recovery (keva restore FILE --prefix PREFIX --replace)";
+
+    /// <summary>Returns the intact partial backups after the revision, the newest first, and any damage that may hide a state.</summary>
+    private static async Task<(List<PartialBackup> Intact, string? Damage)> FindPartialsAsync(
+        List<(IBackupDisk Disk, ClusterFiles Files)> sources, long revision, CancellationToken cancellation)
+    {
+        List<PartialBackup> intact = [];
+        string? damage = null;
+        var partials = sources.SelectMany(source => source.Files.Backups, (source, backup) => new PartialBackup(source.Disk, backup))
+            .Where(one => !one.Backup.IsComplete && one.Backup.Moment.Revision > revision)
+            .OrderByDescending(one => one.Backup.Description.Recency);
+        foreach (var partial in partials)
+        {
+            // An earlier backup helps only if it has a group that all later ones lack.
+            var adds = intact.Count == 0 || partial.Backup.Description.Groups.Any(group => !group.IsMissing
+                && intact.TrueForAll(later => later.Backup.Description.Find(group.Prefix) is { IsMissing: true }));
+            if (!adds)
+            {
+                continue;
+            }
+
+            try
+            {
+                await VerifyAsync(partial, cancellation);
+                intact.Add(partial);
+            }
+            catch (BackupException exception)
+            {
+                damage ??= exception.Message;
+            }
+        }
+
+        return (intact, damage);
+    }
+
+    private static async Task VerifyAsync(PartialBackup partial, CancellationToken cancellation)
+    {
+        await using var file = partial.Disk.OpenRead(partial.Backup.File);
+        using var reader = new BackupReader(file, partial.Backup.File);
+        await reader.BeginAsync(cancellation);
+        while (await reader.ReadAsync(cancellation) is not null)
+        {
+            // The reader verifies the backup at its end.
         }
     }
 
@@ -166,6 +208,73 @@ internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxByt
     private static SavedCluster Describe(ClusterFiles cluster) =>
         new(cluster.Id, cluster.Backups.Select(backup => backup.Moment.Time.ToUnixTimeSeconds()).DefaultIfEmpty().Max());
 
+    private bool Fits(long keys, long bytes) => bytes + (keys * KeyOverhead) <= maxBytes;
+
+    /// <summary>Writes the newest state that has all Raft groups. The state is null if there is no complete backup.</summary>
+    private async Task<(BuiltState? State, string? Problem)> BuildWholeAsync(
+        List<(IBackupDisk Disk, ClusterFiles Files)> sources, Stream target, CancellationToken cancellation)
+    {
+        string? damage = null;
+        var damagedRevision = 0L;
+        while (FindNewest(sources, cancellation) is { } newest)
+        {
+            using var builder = new BackupBuilder(newest.Disk, newest.Point, static _ => { });
+            try
+            {
+                var built = await builder.BuildAsync(target, cancellation);
+                var state = new BuiltState(built, Fits(builder.Keys, builder.Bytes), newest.Point.Warnings);
+                var isOlderThanDamaged = built.Revision < damagedRevision;
+                return (state, isOlderThanDamaged ? damage : newest.Problem);
+            }
+            catch (BackupException exception)
+            {
+                // An earlier backup and its changes often lead to the same state.
+                damage ??= exception.Message;
+                damagedRevision = Math.Max(damagedRevision, newest.Point.Moment.Revision);
+                sources = sources.ConvertAll(source => (source.Disk, source.Files.Without(newest.Point.Backup)));
+                Empty(target);
+            }
+        }
+
+        return (null, damage);
+    }
+
+    /// <summary>Replaces the target's content with the partial backups. The groups that they lack come from the complete state.</summary>
+    private async Task<BuiltState> CombineAsync(
+        List<(IBackupDisk Disk, ClusterFiles Files)> sources, List<PartialBackup> partials, Stream target, CancellationToken cancellation)
+    {
+        List<Stream> files = [];
+        List<BackupReader> readers = [];
+        try
+        {
+            foreach (var (disk, backup) in partials)
+            {
+                files.Add(disk.OpenRead(backup.File));
+                readers.Add(new BackupReader(files[^1], backup.File));
+            }
+
+            // Otherwise the search for the complete state would warn that the partial backups are not used.
+            var complete = sources.ConvertAll(source =>
+                (source.Disk, source.Files with { Backups = [.. source.Files.Backups.Where(backup => backup.IsComplete)] }));
+            files.Add(createScratchFile());
+            var (whole, _) = await BuildWholeAsync(complete, files[^1], cancellation);
+            if (whole is not null)
+            {
+                files[^1].Position = 0;
+                readers.Add(new BackupReader(files[^1], "the last complete state"));
+            }
+
+            Empty(target);
+            var combined = await CombinedBackupWriter.WriteAsync(readers, target, cancellation);
+            return new BuiltState(combined.Description, Fits(combined.Keys, combined.Bytes), whole?.Warnings ?? []);
+        }
+        finally
+        {
+            readers.ForEach(reader => reader.Dispose());
+            files.ForEach(file => file.Dispose());
+        }
+    }
+
     /// <summary>Builds the cluster's newest state without storing it.</summary>
     private async Task<Build> CheckBuildAsync(string? cluster, (string, long)[] files, CancellationToken cancellation)
     {
@@ -179,6 +288,8 @@ internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxByt
     }
 
     private sealed record Build((string, long)[] Files, BuiltState? State, string? Problem);
+
+    private sealed record PartialBackup(IBackupDisk Disk, StoredBackup Backup);
 
     private sealed record Candidate(IBackupDisk Disk, RestorePoint Point, string? Problem);
 }

@@ -35,7 +35,6 @@ internal sealed class InventoryTaker(ClusterViewHolder views, ReplicaInventory r
         {
             Backup = findings.Newest?.Description,
             HasProblem = findings.Problem is not null,
-            SkipsPartialBackup = findings.Newest?.SkipsPartialBackup == true,
             Table = !hasLeader && described.Groups[0].Replica is { } main ? await CopyTableAsync(main.Last.Term, main.Last.Index) : null,
         };
     }

@@ -20,9 +20,6 @@ internal sealed class LossWatch(
 {
     private const string Topic = "keva-loss-report";
 
-    private const string PartialBackupProblem = "its newest backup lacks a space or a part, so a recovery cannot use that file. "
-        + "You can restore its keys afterwards (keva backup list; keva restore FILE --prefix PREFIX)";
-
     private static readonly TimeSpan ActorTimeout = TimeSpan.FromSeconds(5);
 
     private readonly GossipBoard board = new(actors, clock);
@@ -98,11 +95,6 @@ internal sealed class LossWatch(
         var recovers = desired is { Lost: not null, StartsEmpty: false };
         var findings = await stock.SurveyBackups(recovers ? [desired.Lost!] : []);
         var problem = findings.Problem;
-        if (problem is null && findings.Newest is { SkipsPartialBackup: true })
-        {
-            problem = PartialBackupProblem;
-        }
-
         var view = views.Current;
         var own = new LossReport(view.Self.ToString(), desired, findings.Saved)
         {

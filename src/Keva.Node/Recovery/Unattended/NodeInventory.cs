@@ -21,9 +21,6 @@ internal sealed record NodeInventory(ReplicasModel Replicas, DesiredState Desire
     /// <summary>Whether the node's backups may have had a later state, which cannot be read.</summary>
     public bool HasProblem { get; init; }
 
-    /// <inheritdoc cref="BuiltState.SkipsPartialBackup"/>
-    public bool SkipsPartialBackup { get; init; }
-
     /// <summary>Only while group 0 has no leader: the table in the node's replica.</summary>
     public GroupTable? Table { get; init; }
 
@@ -61,8 +58,14 @@ internal sealed record NodeInventory(ReplicasModel Replicas, DesiredState Desire
     }
 
     /// <summary>Returns null if the node has no backup.</summary>
-    public BackupInventory? DescribeBackup() =>
-        Backup is null ? null : new BackupInventory(Backup, new Dictionary<string, long>(StringComparer.Ordinal)) { Place = Replicas.Node };
+    public BackupInventory? DescribeBackup() => Backup is null
+        ? null
+        : new BackupInventory(Backup, new Dictionary<string, long>(StringComparer.Ordinal))
+        {
+            Place = Replicas.Node,
+            IsOnNode = true,
+            IsPreferred = Desired.Source == Replicas.Node,
+        };
 
     // The serializer does not check the elements of lists.
     private bool IsValid()

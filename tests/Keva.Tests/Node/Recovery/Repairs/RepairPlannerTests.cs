@@ -82,85 +82,6 @@ public sealed class RepairPlannerTests
         Assert.Equal(["partial", "whole", "whole"], plan.Sources.Select(source => source.Backup?.Place), StringComparer.Ordinal);
     }
 
-    /// <summary>The later backup was built from changes. It understates its positions, even below those of the survivor.</summary>
-    [Theory]
-    [InlineData(9)]
-    [InlineData(10)]
-    [InlineData(11)]
-    public void With_one_order_of_revisions_the_backup_with_the_later_revision_wins(int understated)
-    {
-        var earlier = Ordered(BackupAt(main: 12, space: 12), revision: 100) with { Place = "earlier" };
-        var later = Ordered(BackupAt(understated, understated), revision: 101) with { Place = "later" };
-
-        var plan = new RepairPlanner([Survivor(leads: false)]).Plan(earlier, later);
-
-        Assert.Equal(["later", "later", "later"], plan.Sources.Select(source => source.Backup?.Place), StringComparer.Ordinal);
-        Assert.Empty(plan.Losses);
-    }
-
-    [Fact]
-    public void With_one_order_of_revisions_a_part_comes_from_the_backup_with_the_later_revision()
-    {
-        var earlier = WithPart(index: 127, revision: 100);
-        var later = WithPart(index: 116, revision: 101);
-
-        Assert.True(later.WithPositionsFrom([earlier, later]).PositionOf("part:1").CompareTo(earlier.PositionOf("part:1")) > 0);
-        Assert.Equal(earlier.PositionOf("part:1"), earlier.WithPositionsFrom([earlier, later]).PositionOf("part:1"));
-
-        static BackupInventory WithPart(long index, long revision)
-        {
-            var backup = Ordered(BackupAt(main: 11, space: 11), revision);
-            return backup with { Description = backup.Description with { Parts = [new("part:1", 3, 1, index, IsMissing: false)] } };
-        }
-    }
-
-    [Theory]
-    [InlineData("has no order")]
-    [InlineData("is of the former cluster")]
-    [InlineData("has the group from before its rebuild")]
-    [InlineData("lacks the group")]
-    [InlineData("leaves out the group's keys")]
-    public void A_later_revision_says_nothing_about_a_group_if_the_backup(string differs)
-    {
-        var earlier = Ordered(BackupAt(main: 12, space: 12), revision: 100) with { Place = "earlier" };
-        var later = Ordered(BackupAt(main: 11, space: 11), revision: 101) with { Place = "later" };
-        var (description, space) = (later.Description, later.Description.Spaces![0]);
-        description = differs switch
-        {
-            "has no order" => description with { Ordered = null },
-            "is of the former cluster" => description with { ClusterId = "former" },
-            "has the group from before its rebuild" => description with { Spaces = [space with { Group = 0 }] },
-            "lacks the group" => description with { Spaces = [space with { IsMissing = true }] },
-            _ => description with { Without = [space.Prefix] },
-        };
-
-        later = later with { Description = description };
-
-        Assert.Equal(later.PositionOf("a/"), later.WithPositionsFrom([earlier, later]).PositionOf("a/"));
-        Assert.Equal("earlier", new RepairPlanner([Survivor(leads: true)]).Plan(earlier, later).Sources[1].Backup?.Place);
-    }
-
-    /// <summary>After an election, a later term comes with an earlier time. After a rollback, it comes with a later time.</summary>
-    [Theory]
-    [InlineData(1, 60, "higher revision")]
-    [InlineData(2, -1, "higher revision")]
-    [InlineData(2, 60, "lower revision")]
-    public void The_higher_revision_wins_unless_the_other_backup_has_a_later_term_and_time(int term, int secondsLater, string wins)
-    {
-        var higher = Ordered(BackupAt(main: 9, space: 9), revision: 101) with { Place = "higher revision" };
-        var description = higher.Description with
-        {
-            Revision = 100,
-            Time = higher.Description.Time.AddSeconds(secondsLater),
-            Main = new LogEntryModel(term, 12),
-            Spaces = [.. higher.Description.Spaces!.Select(space => space with { LastTerm = term, LastIndex = 12 })],
-        };
-
-        var plan = new RepairPlanner([Survivor(leads: false)]).Plan(higher, new(description, higher.Keys) { Place = "lower revision" });
-
-        Assert.All(plan.Sources, source => Assert.Equal(wins, source.Backup?.Place));
-    }
-
     [Fact]
     public void Of_two_backups_with_one_revision_the_later_main_group_wins()
     {
@@ -238,9 +159,6 @@ public sealed class RepairPlannerTests
         };
         return new BackupInventory(description, new Dictionary<string, long>(StringComparer.Ordinal));
     }
-
-    private static BackupInventory Ordered(BackupInventory backup, long revision) =>
-        backup with { Description = backup.Description with { Ordered = true, Revision = revision } };
 
     private static SurvivingNode Survivor(bool leads)
     {

@@ -1,0 +1,96 @@
+using System.Text;
+using Keva.Api;
+using Keva.Store.Layouts;
+using Keva.Store.Spaces;
+
+namespace Keva.Node.Backups.Files;
+
+/// <summary>
+/// Fills the spaces and parts that the newest backup lacks from earlier backups. So the result has the newest state of each Raft group,
+/// but shows no single moment.
+/// </summary>
+internal sealed class BackupCombination
+{
+    // The newest first.
+    private readonly BackupDescription[] backups;
+
+    // Null if the newest backup does not say which keys it lacks.
+    private readonly Layout? layout;
+
+    /// <param name="descriptions">Of equally new backups, the first one counts.</param>
+    public BackupCombination(IEnumerable<BackupDescription> descriptions)
+    {
+        backups = [.. descriptions.OrderByDescending(backup => backup.Recency)];
+        layout = Newest.FindLayout();
+    }
+
+    public BackupDescription Newest => backups[0];
+
+    /// <summary>The backup that gives the group its keys; null if none can.</summary>
+    public BackupDescription? SourceOf(string group) =>
+        Newest.Find(group) is { IsMissing: true } ? Array.Find(backups, backup => CanFill(backup, group)) : Newest;
+
+    /// <summary>The Raft group that had the key in the newest backup. Without a known layout, that backup gives all keys.</summary>
+    public string OwnerOf(ReadOnlySpan<byte> key) => layout?.OwnerOf(key) ?? RaftGroup.MainName;
+
+    public BackupDescription Describe()
+    {
+        var filled = Newest.Groups.Where(group => group.IsMissing && SourceOf(group.Prefix) is not null)
+            .ToDictionary(group => group.Prefix, group => SourceOf(group.Prefix)!, StringComparer.Ordinal);
+        if (filled.Count == 0)
+        {
+            return Newest;
+        }
+
+        var bounds = new Dictionary<string, LogEntryModel>(StringComparer.Ordinal);
+        foreach (var group in Newest.Groups.Select(saved => saved.Prefix).Prepend(RaftGroup.MainName))
+        {
+            if (SourceOf(group)?.UpperBoundOf(group) is { } bound)
+            {
+                bounds[group] = bound;
+            }
+        }
+
+        var groups = Newest.Groups.Select(group => filled.TryGetValue(group.Prefix, out var source) ? Fill(group, source) : group);
+        string[] without =
+        [
+            .. filled.SelectMany(one => (one.Value.Without ?? []).Where(prefix => MayHaveKeysOf(prefix, one.Key)))
+                .Union(Newest.Without ?? [], StringComparer.Ordinal),
+        ];
+        return Newest.With([.. groups], Newest.Rules is null ? null : layout) with
+        {
+            Revision = filled.Values.Append(Newest).Max(backup => backup.Revision),
+            Chain = null,
+            UpperBounds = bounds,
+            Without = without is [] ? null : without,
+        };
+    }
+
+    private BackupSpace Fill(BackupSpace missing, BackupDescription source)
+    {
+        // The source may be from before the group's first entry, or of another cluster. Then it has no position in the group's log.
+        var saved = source.Find(missing.Prefix);
+        var isSameLog = saved is not null && (source.ClusterId == Newest.ClusterId || saved.Group == missing.Group);
+        return (isSameLog ? saved! : missing) with
+        {
+            IsMissing = false,
+            Replicas = missing.Replicas,
+            From = saved?.From ?? new EarlierState(source.Revision, source.Time),
+        };
+    }
+
+    private bool CanFill(BackupDescription backup, string group)
+    {
+        if (layout is null)
+        {
+            return false;
+        }
+
+        // If the backup is partial, too, the group's keys must not have been in one of its missing groups.
+        var hasSameHomes = backup.ClusterId == Newest.ClusterId && backup.FindLayout()?.Number == layout.Number;
+        return backup.IsComplete || (hasSameHomes && backup.Find(group) is { IsMissing: false });
+    }
+
+    private bool MayHaveKeysOf(string prefix, string group) =>
+        layout!.OwnerOfAll(Encoding.UTF8.GetBytes(prefix)) is not { } owner || owner == group;
+}

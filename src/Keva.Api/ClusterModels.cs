@@ -31,8 +31,8 @@ internal sealed record ClusterModel(
 
     public ClusterMemberModel? Find(string? name) => Members.FirstOrDefault(member => member.Name == name);
 
-    /// <summary>Whether the answering node has the member's name, but not its data.</summary>
-    public bool HasLostDirectoryOf(ClusterMemberModel member) => Node == member.Name && NodeId != member.Id;
+    /// <summary>Whether the answering node is the member. Another node may have got the member's address, or its name.</summary>
+    public bool IsFrom(ClusterMemberModel member) => Node == member.Name && NodeId == member.Id;
 }
 
 /// <summary>The answer to <c>GET /v1/cluster/ids</c>.</summary>

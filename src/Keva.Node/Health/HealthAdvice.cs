@@ -20,6 +20,9 @@ internal sealed class HealthAdvice(OverallHealth overall)
     private readonly ClusterHealth health = overall.Main;
     private readonly SpaceSummary spaces = overall.Spaces;
 
+    /// <summary>The members that the others refuse because of their release. The caller gives the advice about these members.</summary>
+    public IReadOnlyList<string> TooOld { get; init; } = [];
+
     /// <summary>How many voters are healthy, and how many more failures the cluster survives.</summary>
     public string Summary => health switch
     {
@@ -138,7 +141,8 @@ internal sealed class HealthAdvice(OverallHealth overall)
 
     private IEnumerable<Advice> SilenceRemedies()
     {
-        if (Names(member => member is { Standing: MemberStanding.Silent, Answered: true }) is { Length: > 0 } cutOff)
+        if (Names(member => member is { Standing: MemberStanding.Silent, Answered: true } && !IsTooOld(member))
+            is { Length: > 0 } cutOff)
         {
             yield return Advice.Step(Clause.NameFirst(
                 $"{List(cutOff)} {Verb(cutOff, "runs", "run")}, but the leader gets no answer: "
@@ -235,6 +239,8 @@ internal sealed class HealthAdvice(OverallHealth overall)
 
     private static bool IsRunning(MemberHealth member) => member.Standing != MemberStanding.Silent;
 
+    private bool IsTooOld(MemberHealth member) => TooOld.Contains(member.Name, StringComparer.Ordinal);
+
     private IEnumerable<Advice> QuarantineRemedies() => Quarantined.Select(member => member.Quarantine!.AdviceFor(member.Name));
 
     private IEnumerable<string> CertificateRemedies()
@@ -265,6 +271,11 @@ internal sealed class HealthAdvice(OverallHealth overall)
     {
         var running = Running;
         var silent = Names(member => member.Answered == false || (member.Answered is null && member.Standing == MemberStanding.Silent));
+        if (running.Length >= health.Quorum && running.Except(TooOld, StringComparer.Ordinal).Count() < health.Quorum)
+        {
+            yield break;
+        }
+
         if (running.Length >= health.Quorum)
         {
             yield return Advice.Step(Clause.NameFirst(

@@ -229,18 +229,49 @@ public sealed class ClusterStatusReportTests
     }
 
     [Theory]
-    [InlineData("host3", true)]
-    [InlineData(null, false)]
-    public void Status_suspects_another_release_only_if_the_leader_gets_no_answer_from_it(string? silent, bool isSuspected)
+    [InlineData("1.2.0+abc1234", "host3", "host3 runs 1.2.0, which is too old", false)]
+    [InlineData("1.3.0+abc1234", "host3", "host3 runs, but the leader gets no answer", true)]
+    [InlineData("1.2.0+abc1234", null, "safe", false)]
+    public void Status_blames_the_network_only_if_a_cut_off_member_can_read_the_log(
+        string version, string? silent, string advice, bool blamesNetwork)
     {
-        var (model, older) = (WithHealth("host2", "host2", silent), WithHealth("host3", "host2", silent));
-        older = older with { Members = [.. older.Members.Select(member => member with { Version = "0.0.1" })] };
+        var (model, older) = (WithHealth("host2", "host2", silent), WithVersion(WithHealth("host3", "host2", silent), version));
 
         var report = ReportOf(
             model, [Answer("host1", WithHealth("host1", "host2", silent)), Answer("host2", model), Answer("host3", older)]);
 
-        Assert.Equal("0.0.1", report.Members[2].Version);
-        Assert.Equal(isSuspected, report.Advice.First().StartsWith("host3 runs 0.0.1", StringComparison.Ordinal));
+        Assert.StartsWith(advice, report.Advice.First(), StringComparison.Ordinal);
+        Assert.Equal(blamesNetwork, report.Advice.Any(text => text.Contains("network", StringComparison.Ordinal)));
+        Assert.Matches($"(?m)^member .* release$(.|\n)*^host3 .* {version[..5]}$", new ClusterStatusText(report).ToText());
+    }
+
+    [Fact]
+    public void Status_does_not_blame_the_network_if_most_voters_are_too_old_to_elect_a_leader()
+    {
+        var seen = ModelOf(leader: null, "host1");
+        var old = ((string[])["host2", "host3"]).Select(name => Answer(name, WithVersion(ModelOf(leader: null, name), "1.2.0")));
+
+        var report = ReportOf(seen, old.Prepend(Answer("host1", seen)));
+
+        Assert.Equal(2, report.Advice.Count());
+        Assert.All(report.Advice, text => Assert.Contains("too old", text, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("host1", "0", "00000000000000aa", null)]
+    [InlineData("host1", "0", null, null)]
+    [InlineData("host4", "7", "00000000000000aa", "another node, host4,")]
+    [InlineData("host4", "7", null, "another node, host4,")]
+    [InlineData("host1", "7", null, "lost its directory")]
+    [InlineData("other", "7", "00000000000000bb", "another cluster")]
+    public void Only_the_member_itself_answers_for_a_member(string name, string id, string? cluster, string? problem)
+    {
+        var seen = ModelOf("host2", "host2");
+
+        var other = MemberSurvey.DescribeOtherNode(seen, seen.Members[0], seen with { Node = name, NodeId = id, ClusterId = cluster });
+
+        Assert.Equal(problem is null, other is null);
+        Assert.Contains(problem ?? "", other ?? "", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -356,12 +387,15 @@ public sealed class ClusterStatusReportTests
                 1100,
                 1100,
                 failed?.Contains(name) == true ? null : $"{One}@1024",
-                "0.1.0",
+                "2.0.0",
                 Standing: failed?.Contains(name) == true ? "silent" : "serves")),
         ],
         new HealthModel(null, Voters: 3, Serving: 3, Needed: 2, Survives: 1, HasQuorum: true, MayStop: [], BrokenLinks: [], "", [], []),
         NodeId: by,
         FullVoters: []);
+
+    private static ClusterModel WithVersion(ClusterModel model, string version) =>
+        model with { Members = [.. model.Members.Select(member => member with { Version = version })] };
 
     private static ClusterModel WithHash(ClusterModel model, string name, string? hash) =>
         model with { Members = [.. model.Members.Select(member => member.Name == name ? member with { StateHash = hash } : member)] };

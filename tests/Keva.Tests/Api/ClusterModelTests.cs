@@ -13,6 +13,6 @@ public sealed class ClusterModelTests
 
         var answer = new ClusterModel("keva", null, 0, 0, 0, "1", "host2", false, "any reason", 16, [], [member], Health: null!, ownId, []);
 
-        Assert.Equal(isWiped, answer.HasLostDirectoryOf(member));
+        Assert.Equal(!isWiped, answer.IsFrom(member));
     }
 }

@@ -34,6 +34,9 @@ internal sealed record MemberStatusLine(
     long? UsedBytes,
     long? MaxBytes)
 {
+    /// <summary>The version without the commit.</summary>
+    internal string? Release => Version?.Split('+')[0];
+
     public string? Quarantine { get; init; }
 
     public string? LostVote { get; init; }
@@ -51,8 +54,12 @@ internal sealed record NodeWarning(
 /// </summary>
 internal sealed class ClusterStatusReport
 {
+    // The first release that reads the lowest command version at which nodes serve.
+    private static readonly Version FloorRelease = new(1, 3);
+
     private readonly ClusterModel basis;
     private readonly HealthAdvice advice;
+    private readonly MemberStatusLine[] tooOld;
 
     /// <param name="seen">The cluster as seen by the node that the command asked first.</param>
     /// <param name="answers">The answers of all members.</param>
@@ -84,7 +91,6 @@ internal sealed class ClusterStatusReport
             .Select(view => view.Health.Spaces)
             .FirstOrDefault(reported => reported is not null);
         Overall = new OverallHealth(Health, summary ?? SpaceSummary.None) { Detours = SurveyedHealth.DetoursOf(answers) };
-        advice = new HealthAdvice(Overall);
         Members = [.. basis.Members.Select(member => LineOf(member, answers.FirstOrDefault(answer => answer.Name == member.Name)) with
         {
             // A node that has started since the change may not know it.
@@ -92,6 +98,8 @@ internal sealed class ClusterStatusReport
         })];
         Warnings = [.. answers.SelectMany(answer => answer.Warnings.Select(warning =>
             new NodeWarning(answer.Name, warning.Code, warning.Since, warning.Text, warning.Hint, warning.Detours)))];
+        tooOld = [.. Members.Where(IsTooOld)];
+        advice = new HealthAdvice(Overall) { TooOld = [.. tooOld.Select(member => member.Name)] };
     }
 
     private string ReserveClause =>
@@ -251,10 +259,10 @@ internal sealed class ClusterStatusReport
                 yield return "a limit is reached or close (see the warnings): keva top shows who uses it up";
             }
 
-            foreach (var member in Members.Where(IsCutOffWithOtherRelease))
+            foreach (var member in tooOld)
             {
-                yield return $"{member.Name} runs {member.Version}, and the leader runs another release: "
-                    + "if the leader's log calls it too old, start it with the leader's release";
+                yield return $"{member.Name} runs {member.Release}, which is too old to read this cluster's log: "
+                    + "start it with the release that the other nodes run";
             }
 
             foreach (var toDo in advice.Steps)
@@ -296,11 +304,13 @@ internal sealed class ClusterStatusReport
         Spread: Spread is null ? null : SpreadOutput.Of(Spread),
         Copy: Copy);
 
-    // The leader refuses a node that cannot read the log. Such a node looks like one behind a broken network.
-    private bool IsCutOffWithOtherRelease(MemberStatusLine member) =>
-        member.Version is not null
-        && Health.Members.Any(one => one.Name == member.Name && one is { Standing: MemberStanding.Silent, Answered: true })
-        && Members.Any(leader => leader.Name == Leader && leader.Version != member.Version);
+    // The other nodes refuse a node that cannot read the log. Such a node looks like one behind a broken network.
+    private bool IsTooOld(MemberStatusLine member)
+    {
+        var isCutOff = Leader is null || Health.Members.Any(one => one.Name == member.Name && one.Standing == MemberStanding.Silent);
+        var isOld = Version.TryParse(member.Release, out var release) && release < FloorRelease;
+        return member.Answers && isCutOff && isOld && basis.CommandVersion >= CommandVersions.Floor;
+    }
 
     private MemberStatusLine LineOf(ClusterMemberModel member, MemberAnswer? answer)
     {

@@ -12,7 +12,8 @@ namespace Keva.Cli.Commands.Cluster;
 /// <summary>Formats the report of <c>keva cluster status</c>. The output contains the same facts in a pipe and on a terminal.</summary>
 internal sealed class ClusterStatusText(ClusterStatusReport report)
 {
-    private static readonly string[] BaseHeadings = ["member", "role", "status", "leader", "term", "applied", "behind", "state"];
+    private static readonly string[] BaseHeadings =
+        ["member", "role", "status", "leader", "term", "applied", "behind", "state", "release"];
 
     private string[] Headings => HasSpreadKeys ? [.. BaseHeadings, "spread keys", "size"] : BaseHeadings;
 
@@ -133,6 +134,7 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
         StateHashComparison.Parse(member.StateHash) is var (hash, index)
             ? string.Create(CultureInfo.InvariantCulture, $"{StateHashComparison.ShortHash(hash)}@{index}")
             : "",
+        member.Release ?? "",
         .. SpreadCellsOf(member.Name),
     ];
 

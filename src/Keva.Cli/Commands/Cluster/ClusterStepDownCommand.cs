@@ -45,9 +45,9 @@ internal static class ClusterStepDownCommand
         using var connection = new NodeConnection((address ?? asked.Node) with { Others = [] });
         var client = new ClusterClient(connection);
         var own = await client.GetAsync(cancellation);
-        if (own.Node != name || own.ClusterId != cluster.ClusterId)
+        if (MemberSurvey.DescribeOtherNode(cluster, member, own) is { } other)
         {
-            Terminal.Error($"{name} does not answer at {member.HttpAddress}; give its address with --address");
+            Terminal.Error($"{name} does not answer at {member.HttpAddress}: {other}; give its address with --address");
             return ExitCode.Failure;
         }
 

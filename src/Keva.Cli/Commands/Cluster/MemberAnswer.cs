@@ -36,13 +36,30 @@ internal static class MemberSurvey
         && answers.All(answer => answer.IsUnreached != (answer.Name == seen.Node))
         && seen.Members.Any(member => member.Name != seen.Node && member.IsUp);
 
+    /// <summary>Says who has answered at a member's address instead of that member; null if the member has answered.</summary>
+    /// <param name="seen">The view that has named the member.</param>
+    public static string? DescribeOtherNode(ClusterModel seen, ClusterMemberModel member, ClusterModel answer)
+    {
+        if (answer.Node == member.Name && !answer.IsFrom(member))
+        {
+            return "its node runs, but has lost its directory";
+        }
+
+        if (answer.ClusterId is not null && seen.ClusterId is not null && answer.ClusterId != seen.ClusterId)
+        {
+            return $"the node at {member.HttpAddress} belongs to another cluster ({answer.Cluster}, {answer.ClusterId})";
+        }
+
+        return answer.IsFrom(member) ? null : $"another node, {answer.Node}, answers at its address {member.HttpAddress}";
+    }
+
     private static async Task<MemberAnswer> AskAsync(
         NodeConnection asked, ClusterModel seen, ClusterMemberModel member, CancellationToken cancellation)
     {
         var address = asked.Node.ForMember(member.HttpAddress, member.Tls);
         try
         {
-            if (member.Name == seen.Node)
+            if (seen.IsFrom(member))
             {
                 // This node has answered already. Keep using the same connection, because the address that the node advertises may be
                 // unreachable from this machine.
@@ -57,13 +74,8 @@ internal static class MemberSurvey
             using var connection = new NodeConnection(address, Timeout);
             var client = new ClusterClient(connection);
             var view = await client.GetAsync(cancellation);
-            if (view.HasLostDirectoryOf(member))
-            {
-                return NoAnswer("its node runs, but has lost its directory");
-            }
-
-            return view.ClusterId is { } id && seen.ClusterId is { } own && id != own
-                ? NoAnswer($"the node at {address.Url} belongs to another cluster ({view.Cluster}, {id})")
+            return DescribeOtherNode(seen, member, view) is { } other
+                ? NoAnswer(other)
                 : Answer(view, await client.GetWarningsAsync(cancellation));
         }
         catch (KevaException exception)

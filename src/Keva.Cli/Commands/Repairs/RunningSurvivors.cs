@@ -33,7 +33,10 @@ internal sealed class RunningSurvivors(NodeAddress given)
         {
             foreach (var (address, node) in next.Zip(await Task.WhenAll(next.Select(address => AskAsync(address, cancellation)))))
             {
-                if (node is not null && found.TrueForAll(other => other.Id != node.Id))
+                // A node of another cluster may have the address of a lost member by now.
+                var known = stopped.Concat(found).SelectMany(other => other.KnownIds);
+                var belongs = named.Contains(address) || node?.KnownIds.Intersect(known, StringComparer.Ordinal).Any() == true;
+                if (node is not null && belongs && found.TrueForAll(other => other.Id != node.Id))
                 {
                     found.Add(node);
                     addresses[node.Id] = address;

@@ -120,19 +120,20 @@ internal sealed class MemberPoller(NodeConnection connection, NodeBalancer balan
         // A node that joins refuses requests until it has caught up. Like a load balancer, the run waits for that node. A member that is
         // silent at the start is tested like any other, so that the report shows its outage.
         var added = known.Where(node => members.Contains(node.Value) && !before.Contains(node.Value)).ToArray();
-        var readiness = await Task.WhenAll(added.Select(node => IsReadyAsync(node.Key.Url, cancellation)));
+        var readiness = await Task.WhenAll(added.Select(node => IsReadyAsync(node.Key.Name, node.Key.Url, cancellation)));
         var waiting = added.Where((_, index) => !(readiness[index] ?? before.Count == 0)).Select(node => node.Value).ToArray();
         waiting = waiting.Length < members.Length ? waiting : [];
         NotReady = [.. waiting.Select(node => node.Name)];
         balancer.Update([.. members.Except(waiting)], cluster.Leader);
     }
 
-    /// <summary>Whether the node itself says that it is ready; null if the node does not answer.</summary>
-    private async Task<bool?> IsReadyAsync(Uri url, CancellationToken cancellation)
+    /// <summary>Whether the member itself says that it is ready; null if no node answers. Another node may have its address.</summary>
+    private async Task<bool?> IsReadyAsync(string member, Uri url, CancellationToken cancellation)
     {
         try
         {
-            return (await connection.ForNode(url, Timeout).Operations.GetClusterAsync(cancellation)).IsReady;
+            var answer = await connection.ForNode(url, Timeout).Operations.GetClusterAsync(cancellation);
+            return answer.IsReady && answer.Node == member;
         }
         catch (KevaException)
         {

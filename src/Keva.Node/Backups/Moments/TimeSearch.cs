@@ -74,7 +74,11 @@ internal sealed class TimeSearch
 
         // Another node's clock may be ahead.
         var witnesses = chains.Where(chain => newest.IsVague || (newest.Next is null && chain.Node == newest.Node));
+
+        // If the changes after a backup were deleted, a rollback may have undone their writes. Only the same term rules that out.
+        var lacksChanges = newest is { IsVague: false, Point.Frames: 0 };
         var hasUnchangedBackup = witnesses.SelectMany(chain => chain.Backups)
+            .Where(backup => !lacksChanges || backup.Description.TermIdentity == newest.Point.Backup.Description.TermIdentity)
             .Any(backup => backup.Moment.Revision == newest.Moment.Revision && backup.Moment.Time >= time);
         if (hasUnchangedBackup)
         {

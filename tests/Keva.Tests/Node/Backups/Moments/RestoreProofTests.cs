@@ -286,6 +286,19 @@ public sealed class RestoreProofTests : IDisposable
         Assert.Equal([MomentFinder.EndsWithRevision], (await FindAsync(directory.Path, new RestoreTarget(5))).Warnings);
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    public async Task Without_changes_two_backups_of_one_revision_prove_the_time_between_them_only_in_one_term(ulong term, bool isRefused)
+    {
+        new SampleChain(directory.Path) { Term = 1 }.Run(Set("a", "1")).BackUp();
+        new SampleChain(directory.Path, chain: 2) { Term = term, Now = Start.AddSeconds(20) }.Run(Set("a", "1")).BackUp();
+
+        var refusal = await Record.ExceptionAsync(() => FindAsync(directory.Path, new RestoreTarget(Time: Start.AddSeconds(10))));
+
+        Assert.Equal(isRefused ? typeof(UnrestorableException) : null, refusal?.GetType());
+    }
+
     [Fact]
     public async Task The_latest_state_names_a_newer_partial_backup()
     {

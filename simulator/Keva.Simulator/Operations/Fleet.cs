@@ -15,14 +15,15 @@ internal sealed class Fleet
     private readonly SimulatedCluster cluster;
     private readonly SeededRandom random;
 
-    public Fleet(SimulatedCluster cluster, SeededRandom random)
+    /// <param name="revive">Starts a node that the supervisor has taken away.</param>
+    public Fleet(SimulatedCluster cluster, Action<SupervisedNode> revive, SeededRandom random)
     {
         this.cluster = cluster;
         this.random = random;
         All = [.. cluster.Machines.Select(machine => new SupervisedNode(cluster, machine))];
         Faults = new FleetFaults(cluster, this, random.Fork());
         Majorities = new MajorityRule(cluster, Faults);
-        Operator = new FleetOperator(cluster, this, random.Fork());
+        Operator = new FleetOperator(cluster, this, revive, random.Fork());
         cluster.SeedList = () => Wanted.Select(node => node.Machine);
     }
 
@@ -43,7 +44,7 @@ internal sealed class Fleet
         foreach (var node in All)
         {
             node.Machine.RepairDisk();
-            node.Permitted = permit => OnPermitted(node, permit.Reason);
+            node.Permitted += permit => OnPermitted(node, permit.Reason);
         }
 
         Array.ForEach(All[..nodes], node => node.IsWanted = true);

@@ -7,15 +7,13 @@ using Keva.Simulator.World;
 namespace Keva.Simulator.Operations;
 
 /// <summary>An operator who reads <c>keva cluster status</c>, and runs only the commands that it names.</summary>
-internal sealed class FleetOperator(SimulatedCluster cluster, Fleet fleet, SeededRandom random)
+/// <param name="revive">Starts a node that the supervisor has taken away.</param>
+internal sealed class FleetOperator(SimulatedCluster cluster, Fleet fleet, Action<SupervisedNode> revive, SeededRandom random)
 {
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>The nodes whose removal the operator has asked for.</summary>
     public HashSet<SupervisedNode> Removed { get; } = [];
-
-    /// <summary>Starts a node that the supervisor has taken away.</summary>
-    public Action<SupervisedNode> Revive { get; set; } = static node => node.IsWanted = true;
 
     /// <summary>Whether exactly the wanted nodes are members, all of them serve, and every group survives a failure.</summary>
     public bool IsHealthy => fleet.Wanted.All(node => node.IsAvailable && IsHealthyFor(node.Machine.Process!.Views.Current));
@@ -120,7 +118,7 @@ internal sealed class FleetOperator(SimulatedCluster cluster, Fleet fleet, Seede
 
         cluster.Log($"the operator starts {name} again");
         cluster.Counts.Revivals++;
-        Revive(node);
+        revive(node);
         return true;
     }
 

@@ -26,6 +26,7 @@ internal sealed class OperationsRun
     private readonly SeededRandom random;
     private readonly OperatorTerminal terminal;
     private readonly Fleet fleet;
+    private readonly StatefulSetChanges pods;
     private readonly KeyLedger[] keys;
 
     public OperationsRun(SimulatedCluster cluster, OperationsPlan plan, SeededRandom random)
@@ -34,7 +35,8 @@ internal sealed class OperationsRun
         this.plan = plan;
         this.random = random;
         terminal = new OperatorTerminal(cluster);
-        fleet = new Fleet(cluster, random.Fork());
+        fleet = new Fleet(cluster, Revive, random.Fork());
+        pods = new StatefulSetChanges(cluster, fleet, random.Fork());
         keys = [.. Enumerable.Range(1, 12).Select(number => new KeyLedger($"{(number <= 4 ? "" : Prefix)}k{number}", number))];
     }
 
@@ -42,7 +44,6 @@ internal sealed class OperationsRun
 
     public void Run()
     {
-        var pods = new StatefulSetChanges(cluster, fleet, random.Fork());
         var servers = new ServerChanges(cluster, plan, fleet, random.Fork());
         Action makeChange = plan.IsStatefulSet ? pods.MakeOne : servers.MakeOne;
         if (plan.IsStatefulSet)
@@ -50,7 +51,6 @@ internal sealed class OperationsRun
             // The chart's seed is one name, which stands for all pods that run at the time.
             cluster.SeedList = () => cluster.Machines.Take(StatefulSetChanges.MaxPods);
             pods.Apply(plan.Nodes, maxDelay: TimeSpan.Zero);
-            fleet.Operator.Revive = pod => pods.Apply(Math.Max(3, pod.Machine.Number), maxDelay: TimeSpan.FromSeconds(15));
         }
 
         fleet.Start(plan.Nodes);
@@ -88,6 +88,18 @@ internal sealed class OperationsRun
             key.IsAtLeast(read, key.Acknowledged),
             "an acknowledged write is never lost",
             $"{key.Key} has version {version}, but version {key.Acknowledged} was acknowledged");
+    }
+
+    private void Revive(SupervisedNode node)
+    {
+        if (plan.IsStatefulSet)
+        {
+            pods.Apply(Math.Max(3, node.Machine.Number), maxDelay: TimeSpan.FromSeconds(15));
+        }
+        else
+        {
+            node.IsWanted = true;
+        }
     }
 
     private void PlaceKeys()

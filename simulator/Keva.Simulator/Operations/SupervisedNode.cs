@@ -25,6 +25,9 @@ internal class SupervisedNode : ISupervisor
         machine.BackupVolume = Volumes;
     }
 
+    /// <summary>The node has got leave to stop.</summary>
+    public event Action<StopPermitModel>? Permitted;
+
     public SimulatedMachine Machine => machine;
 
     /// <summary>Whether the node starts again after it has ended.</summary>
@@ -49,9 +52,6 @@ internal class SupervisedNode : ISupervisor
 
     /// <summary>Whether the node is ready, and nobody has begun to stop it.</summary>
     public bool IsAvailable => !IsTerminating && machine.Process is { IsReady: true, IsStopping: false };
-
-    /// <summary>Called when the node has got leave to stop, with the reason.</summary>
-    public Action<StopPermitModel>? Permitted { get; set; }
 
     public PodVolumes Volumes { get; }
 

@@ -15,6 +15,9 @@ namespace Keva.Node.Health;
 /// <param name="hasLeader">Whether a leader is known.</param>
 internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOnlyList<BrokenLink> brokenLinks, bool hasLeader)
 {
+    /// <summary>With fewer voters, a Raft group survives no failure.</summary>
+    public const int MinVoters = 3;
+
     /// <summary>The health of a cluster about which the node knows nothing yet.</summary>
     public static readonly ClusterHealth Empty = new([], [], hasLeader: false);
 

@@ -13,8 +13,6 @@ internal sealed class HealthAdvice(OverallHealth overall)
 {
     public const string Replacement = "replace its node: start it under the same name with an empty directory and --join";
 
-    private const int MinToSurviveOne = 3;
-
     private static readonly Advice StopNoNode = Advice.Warning(Clause.UntilThen("stop no node"));
 
     private readonly ClusterHealth health = overall.Main;
@@ -124,7 +122,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
         { HasMajority: not true } or { UnusableCertificates: not [] } => StopNoNode,
         _ when overall.Spare > 0 && !Problems.Any() => Advice.Remark($"safe: stopping any {Count(overall.Spare)} at a time"),
         { Spare: 0 } when !Problems.Any() => Advice.Remark(
-            $"any failure stops writes: add nodes until there are {MinToSurviveOne} voters "
+            $"any failure stops writes: add nodes until there are {ClusterHealth.MinVoters} voters "
             + $"(keva start --join {health.Members[0].Address})"),
         _ when (overall.Spare <= 0 || overall.Detours.Count > 0) && RequiredNodes is { Length: > 0 } needed => WarnOfStopping(needed),
         _ => Advice.Warning($"of the others, no more than {Count(Math.Max(1, overall.Spare))} at a time may be stopped"),
@@ -163,7 +161,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
                 clauses.Add($"if a disk is lost for good, {Replacement}");
 
                 // A removal helps only if enough other nodes can vote.
-                if (health.Members.Count(IsRunning) >= MinToSurviveOne)
+                if (health.Members.Count(IsRunning) >= ClusterHealth.MinVoters)
                 {
                     clauses.Add(Removal(gone));
                 }

@@ -43,8 +43,8 @@ internal sealed record SpaceHealth(string Prefix, uint Group, ClusterHealth Repl
     /// </summary>
     public bool HasUnknownVoters { get; init; }
 
-    /// <summary>Whether a node answers in the main Raft group. A replica may still count as silent after its node has restarted.</summary>
-    public Func<NodeId, bool> IsRunning { get; init; } = static _ => false;
+    /// <summary>The main Raft group, which knows whether a node runs. A replica may still count as silent after a restart.</summary>
+    public required ClusterHealth Nodes { get; init; }
 
     public string? Leader { get; init; }
 
@@ -92,4 +92,6 @@ internal sealed record SpaceHealth(string Prefix, uint Group, ClusterHealth Repl
             && Former?.SurvivesWithout(gone) != false && (Possible ?? []).All(voters => voters.SurvivesWithout(gone));
         return HasUnknownVoters || (IsOn(node) && !survives);
     }
+
+    private bool IsRunning(NodeId node) => Nodes.Members.Any(member => member.Id == node && member.Standing != MemberStanding.Silent);
 }

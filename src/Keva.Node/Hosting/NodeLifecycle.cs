@@ -6,10 +6,10 @@ using Keva.Node.Backups.Schedule;
 using Keva.Node.Base;
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
+using Keva.Node.Health;
 using Keva.Node.Hosting.Reconciling;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Membership.Stops;
-using Keva.Node.Membership.Votes;
 using Keva.Node.Memory;
 using Keva.Node.Recovery.Unattended;
 using Keva.Node.Routing;
@@ -243,7 +243,7 @@ internal sealed class NodeLifecycle(NodeSettings settings, NodePorts ports) : IA
     private async Task LeaveAsync(NodeParts node, CancellationToken deadline)
     {
         // Cluster.Leave alone asks for this one node, so it may leave a smaller cluster behind.
-        var minVoters = settings.Membership.LeaveOnStop ? VoteSuccession.MinVoters : 0;
+        var minVoters = settings.Membership.LeaveOnStop ? ClusterHealth.MinVoters : 0;
         var timeLimit = Departure.TimeLimitFor(settings.Actors);
         try
         {

@@ -44,7 +44,7 @@ public sealed class FullStoreHealthTests
         MemberRole role, MemberStatus status, bool votesInSpace, long used, long mainBytes, bool isNamed)
     {
         var view = Views.Leading("host1").WithHealth();
-        SpaceHealth[] spaces = votesInSpace ? [new("shop/", 1, view.Health)] : [];
+        SpaceHealth[] spaces = votesInSpace ? [new("shop/", 1, view.Health) { Nodes = view.Health }] : [];
         var member = view.Members[2] with { Role = role, Status = status, Capacity = new NodeCapacity(used, 1000) };
         view = (view with { Members = [.. view.Members.Take(2), member], GroupSizes = [new(GroupId.Zero, mainBytes)] }).WithHealth();
 

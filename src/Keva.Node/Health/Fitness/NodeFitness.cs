@@ -36,7 +36,7 @@ internal sealed class NodeFitness(NodeId self, Func<TimeSpan> clock)
     private volatile bool isStuck;
     private volatile bool hasSteppedDown;
 
-    public Func<JournalStatistics> Journal { get; init; } = static () => default;
+    public required Func<JournalStatistics> Journal { get; init; }
 
     /// <summary>Whether this node is in none of the zones that should lead.</summary>
     public bool IsInOtherZone { get; init; }

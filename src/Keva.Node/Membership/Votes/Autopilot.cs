@@ -76,11 +76,8 @@ internal sealed class Autopilot(
         }
 
         var followers = core.Followers.ToDictionary(follower => follower.Id);
-        var state = new AutopilotState(core.Configuration, core.Log.LastIndex, candidates, followers, connected.ContainsKey, now)
+        var state = new AutopilotState(core.Configuration, core.Log.LastIndex, candidates, followers, connected.ContainsKey, facts, now)
         {
-            IsNeededBySpace = facts.IsNeededBySpace,
-            HasCapacity = facts.HasCapacity,
-            IsStopping = facts.IsStopping,
             Zones = zones,
             CanMoveVotes = core.DemotesVoters,
         };

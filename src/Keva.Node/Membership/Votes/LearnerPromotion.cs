@@ -29,11 +29,7 @@ internal sealed class LearnerPromotion(int wantedVoters, IReadOnlyList<string> l
     }
 
     /// <summary>The learners that could vote now.</summary>
-    public List<NodeId> FindReady(AutopilotState state) =>
-    [
-        .. state.Configuration.Learners.Where(learner => state.Answers(learner) && !state.IsStopping(learner) && state.HasCapacity(learner)
-            && state.Followers[learner] is { CanPersist: true } follower && follower.MatchIndex >= (previousSample ?? latestSample)?.Last),
-    ];
+    public List<NodeId> FindReady(AutopilotState state) => [.. state.Configuration.Learners.Where(learner => IsReady(state, learner))];
 
     public ConfigurationChange? Next(AutopilotState state)
     {
@@ -57,4 +53,8 @@ internal sealed class LearnerPromotion(int wantedVoters, IReadOnlyList<string> l
 
         string ZoneOf(NodeId node) => state.ZoneOf(node);
     }
+
+    private bool IsReady(AutopilotState state, NodeId learner) =>
+        state.Answers(learner) && !state.Facts.IsStopping(learner) && state.Facts.HasCapacity(learner)
+        && state.Followers[learner] is { CanPersist: true } follower && follower.MatchIndex >= (previousSample ?? latestSample)?.Last;
 }

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using Keva.Node.Contracts.Messages;
+using Keva.Node.Group.Consensus;
+using Keva.Node.Health;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Serf;
@@ -20,17 +22,9 @@ internal sealed record AutopilotState(
     IReadOnlyList<GossipPeer> Peers,
     IReadOnlyDictionary<NodeId, FollowerStatus> Followers,
     Func<NodeId, bool> IsConnected,
+    MemberFacts Facts,
     TimeSpan Now)
 {
-    /// <summary>Whether a space may lose its majority for good if this member is removed. Then only an operator may remove it.</summary>
-    public Func<NodeId, bool> IsNeededBySpace { get; init; } = static _ => false;
-
-    /// <summary>Whether a learner is known to have capacity for the data.</summary>
-    public Func<NodeId, bool> HasCapacity { get; init; } = static _ => true;
-
-    /// <summary>Whether a member, which may be the leader itself, has announced its stop.</summary>
-    public Func<NodeId, bool> IsStopping { get; init; } = static _ => false;
-
     /// <summary>Only group 0 moves votes. In other groups, the table of spaces names the voters.</summary>
     public bool CanMoveVotes { get; init; } = true;
 
@@ -104,7 +98,7 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
             if (state.Configuration.Members.FirstOrDefault(member => member.Name == peer.Name) is { } namesake)
             {
                 // Replace one member at a time: a space may be able to do without either of two members, but not without both.
-                if (namesake.Id == self || state.IsConnected(namesake.Id) || state.IsNeededBySpace(namesake.Id) || remove.Count > 0)
+                if (namesake.Id == self || state.IsConnected(namesake.Id) || state.Facts.IsNeededBySpace(namesake.Id) || remove.Count > 0)
                 {
                     continue;
                 }
@@ -142,7 +136,7 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
 
         foreach (var (member, since) in failedSince)
         {
-            if (state.Now - since >= settings.DeadServerCleanup && KeepsQuorum(state, member) && !state.IsNeededBySpace(member))
+            if (state.Now - since >= settings.DeadServerCleanup && KeepsQuorum(state, member) && !state.Facts.IsNeededBySpace(member))
             {
                 return ConfigurationChange.ToRemove(member);
             }
@@ -161,7 +155,7 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
         }
 
         var rest = state.Configuration.Voters.Where(voter => voter != removed).ToArray();
-        return rest.Length >= 3 && rest.Count(voter => voter == self || state.IsConnected(voter)) > rest.Length / 2;
+        return rest.Length >= ClusterHealth.MinVoters && rest.Count(voter => voter == self || state.IsConnected(voter)) > rest.Length / 2;
     }
 
     private void TrackFailures(AutopilotState state)

@@ -1,3 +1,4 @@
+using Keva.Node.Health;
 using Keva.Raft;
 using Keva.Raft.Membership;
 
@@ -10,16 +11,13 @@ namespace Keva.Node.Membership.Votes;
 /// <param name="self">The leader.</param>
 internal sealed class VoteSuccession(MembershipSettings settings, NodeId self)
 {
-    /// <summary>With fewer voters, a cluster survives no failure.</summary>
-    public const int MinVoters = 3;
-
     /// <summary>A voter that has announced no stop keeps its vote for this long. That is longer than an election or a reconnect.</summary>
     public static readonly TimeSpan MaxAbsence = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<NodeId, TimeSpan> absentSince = [];
 
     /// <summary>Whether a cluster with so many voters survives as many failures with one voter less.</summary>
-    public static bool HasNeedlessVote(int voters) => voters > MinVoters && voters % 2 == 0;
+    public static bool HasNeedlessVote(int voters) => voters > ClusterHealth.MinVoters && voters % 2 == 0;
 
     public void Reset() => absentSince.Clear();
 
@@ -37,7 +35,7 @@ internal sealed class VoteSuccession(MembershipSettings settings, NodeId self)
         }
     }
 
-    public bool IsAnyVoterAway(AutopilotState state) => absentSince.Count > 0 || state.Configuration.Voters.Any(state.IsStopping);
+    public bool IsAnyVoterAway(AutopilotState state) => absentSince.Count > 0 || state.Configuration.Voters.Any(state.Facts.IsStopping);
 
     /// <summary>The next change of votes; null if there is none.</summary>
     /// <param name="ready">The learners that have caught up.</param>
@@ -86,8 +84,8 @@ internal sealed class VoteSuccession(MembershipSettings settings, NodeId self)
     {
         // Once a stopping voter has ended, the cluster may lack the majority for any change. So a stop ends the wait for absent voters.
         var voters = state.Configuration.Voters;
-        var patience = voters.Any(state.IsStopping) ? TimeSpan.Zero : MaxAbsence;
-        return [.. voters.Where(IsOverdue).Union(voters.Where(state.IsStopping))];
+        var patience = voters.Any(state.Facts.IsStopping) ? TimeSpan.Zero : MaxAbsence;
+        return [.. voters.Where(IsOverdue).Union(voters.Where(state.Facts.IsStopping))];
 
         bool IsOverdue(NodeId voter) => absentSince.TryGetValue(voter, out var since) && state.Now - since >= patience;
     }

@@ -48,7 +48,7 @@ internal sealed class SpaceHealthMonitor(SpaceDirectory directory, Func<TimeSpan
             WantedReplicas = Math.Min(space.Replicas, view.Health.Members.Count),
             IsRestoring = refill is not null,
             HasUnknownVoters = refill is null && !isRecorded && heard.EvaluatedBy.IsNone && !ConfirmsVoters(space, heard),
-            IsRunning = node => view.FindMember(node) is { Status: MemberStatus.Up },
+            Nodes = view.Health,
             Leader = reported?.Leader,
             Keys = isUpToDate ? reported!.Keys : null,
             Bytes = isUpToDate ? reported!.Bytes : null,

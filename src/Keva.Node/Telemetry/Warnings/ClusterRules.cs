@@ -36,7 +36,6 @@ internal sealed class MissingMemberRule : IWarningRule
 /// <summary>Warns if the next failure would stop writes, or if writes have stopped already.</summary>
 internal sealed class QuorumRule : IWarningRule
 {
-    private const int MinToSurviveOne = 3;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private readonly ConditionTimer condition = new();
@@ -47,7 +46,7 @@ internal sealed class QuorumRule : IWarningRule
     {
         // A cluster with one or two voters never tolerates a failure. Its operator has chosen that, so do not warn.
         var health = measurements.View.Health;
-        var isAtRisk = health.HasMajority == false || health is { HasMajority: true, Spare: 0, Voters: >= MinToSurviveOne };
+        var isAtRisk = health.HasMajority == false || health is { HasMajority: true, Spare: 0, Voters: >= ClusterHealth.MinVoters };
         if (condition.Update(isAtRisk, measurements.Now) < Timeout)
         {
             return null;

@@ -165,7 +165,10 @@ public sealed class MembershipActorTests
     private void Start(bool isToldToJoin = false)
     {
         var host = world.Time.AddHost("n1");
-        var fitness = new NodeFitness(identities.Current.Node, () => host.TimeProvider.GetElapsedTime(0));
+        var fitness = new NodeFitness(identities.Current.Node, () => host.TimeProvider.GetElapsedTime(0))
+        {
+            Journal = () => default,
+        };
         var inbound = new InboundPeers(NullLogger.Instance, host.TimeProvider, new(host.TimeProvider), fitness, admission: null);
         var gossipSetup = GossipWorld.SetupFor(Settings.Identity, Settings.ClusterName, Ours) with
         {

@@ -155,6 +155,7 @@ public sealed class ActorClusterPolicyTests
                 peers,
                 new Dictionary<NodeId, FollowerStatus>(),
                 connected.Contains,
+                OrdinaryMembers.Facts,
                 TimeSpan.FromSeconds(seconds)),
             view);
     }

@@ -131,14 +131,13 @@ public sealed class MembershipPolicyTests
         policy = new MembershipPolicy(Settings with { DeadServerCleanup = TimeSpan.FromMinutes(1) }, Id(1));
         connected.UnionWith([Id(2), Id(3), Id(5)]);
         GossipPeer[] namesake = [Peer(5, isJoining: true) with { Name = "n4" }];
-        var view = new AutopilotState(Voters(1, 2, 3, 4), new LogIndex(1000), namesake, followers, connected.Contains, TimeSpan.Zero)
-        {
-            IsNeededBySpace = member => member == Id(4),
-        };
+        var facts = OrdinaryMembers.Facts with { IsNeededBySpace = member => member == Id(4) };
+        var view = new AutopilotState(
+            Voters(1, 2, 3, 4), new LogIndex(1000), namesake, followers, connected.Contains, facts, TimeSpan.Zero);
 
         Assert.Null(policy.Next(view));
         Assert.Null(policy.Next(view with { Now = TimeSpan.FromHours(1) }));
-        Assert.Equal(Id(4), Assert.Single(policy.Next(view with { IsNeededBySpace = _ => false })!.Remove));
+        Assert.Equal(Id(4), Assert.Single(policy.Next(view with { Facts = OrdinaryMembers.Facts })!.Remove));
     }
 
     [Fact]
@@ -223,8 +222,9 @@ public sealed class MembershipPolicyTests
         {
             // The log grows by a thousand entries a second. The learner lags half a second behind.
             Follow(2, match: 1000 * second);
+            var last = new LogIndex((1000 * second) + 500);
             var view = new AutopilotState(
-                learner, new LogIndex((1000 * second) + 500), [], followers, connected.Contains, TimeSpan.FromSeconds(second));
+                learner, last, [], followers, connected.Contains, OrdinaryMembers.Facts, TimeSpan.FromSeconds(second));
             Assert.Equal(second == 1, policy.Next(view) is { Promote: [var promoted] } && promoted == Id(2));
         }
     }
@@ -244,5 +244,5 @@ public sealed class MembershipPolicyTests
         Next(configuration, TimeSpan.Zero, peers);
 
     private ConfigurationChange? Next(ClusterConfiguration configuration, TimeSpan now, params GossipPeer[] peers) =>
-        policy.Next(new AutopilotState(configuration, new LogIndex(1000), peers, followers, connected.Contains, now));
+        policy.Next(new AutopilotState(configuration, new LogIndex(1000), peers, followers, connected.Contains, OrdinaryMembers.Facts, now));
 }

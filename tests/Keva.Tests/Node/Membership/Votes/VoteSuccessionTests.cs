@@ -105,9 +105,9 @@ public sealed class VoteSuccessionTests
             [.. configuration.Members.Select(PeerOf)],
             words.Keys.Skip(1).ToDictionary(id => id, FollowerOf),
             id => !Has(id, '?'),
+            OrdinaryMembers.Facts with { IsStopping = id => Has(id, '!') },
             TimeSpan.Zero)
         {
-            IsStopping = id => Has(id, '!'),
             CanMoveVotes = canMoveVotes,
         };
         var policy = new MembershipPolicy(settings, new NodeId(1));

@@ -103,8 +103,6 @@ internal sealed class ServerChanges(SimulatedCluster cluster, OperationsPlan pla
         var kills = waitsForExit && random.Chance(1.0 / 3);
         if (kills || asksStatus)
         {
-            // Status counts a node that is still stopping as running.
-            fleet.WaitUntil("the previous nodes exit", () => fleet.All.All(other => other.IsWanted || !other.Machine.IsRunning));
             fleet.WaitUntil($"status lets {node} stop", () => fleet.Operator.MayStop(node));
         }
 

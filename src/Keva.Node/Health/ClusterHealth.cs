@@ -73,14 +73,19 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
     /// The members that an operator can safely stop. The cluster keeps accepting writes if any one of them stops, but not necessarily if
     /// several stop. Empty while a certificate is unusable, because a restarted node needs new connections to all members.
     /// </summary>
-    public IEnumerable<MemberHealth> MayStop =>
-        HasMajority == true && UnusableCertificates is [] ? members.Where(member => SurvivesWithout(member.Id)) : [];
+    public IEnumerable<MemberHealth> MayStop => HasMajority == true && UnusableCertificates is [] ? members.Where(CanSpare) : [];
+
+    /// <summary>The members that still run, but may be gone at any moment.</summary>
+    public NodeId[] Stopping => [.. members.Where(member => member.IsStopping).Select(member => member.Id)];
 
     /// <summary>The names of the members that are known to have an unusable certificate.</summary>
     public string[] UnusableCertificates => [.. members.Where(member => member.HasUnusableCertificate).Select(member => member.Name)];
 
     /// <summary>Whether the cluster will certainly accept writes after this member has stopped.</summary>
     public bool SurvivesWithout(NodeId stopped) => SurvivesWithout([stopped]);
+
+    /// <summary>Whether the member may stop beside those that are stopping already. A member that does not serve changes nothing.</summary>
+    public bool CanSpare(MemberHealth member) => Serves(member) ? SurvivesWithout([member.Id, .. Stopping]) : SurvivesWithout(member.Id);
 
     internal MemberFitness FitnessOf(NodeId id) => Members.FirstOrDefault(member => member.Id == id)?.Fitness ?? default;
 

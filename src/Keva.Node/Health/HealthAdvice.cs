@@ -101,14 +101,6 @@ internal sealed class HealthAdvice(OverallHealth overall)
 
     private string[] Running => Names(member => member.Answered == true);
 
-    /// <summary>The nodes that must not stop, because the main Raft group or a space would then accept no writes.</summary>
-    private string[] RequiredNodes =>
-    [
-        .. Names(member => member.Standing == MemberStanding.Serves && !health.SurvivesWithout(member.Id))
-            .Union(spaces.Needed.Concat(overall.Relays), StringComparer.Ordinal)
-            .Order(StringComparer.Ordinal),
-    ];
-
     /// <summary>Says how to remove these silent members.</summary>
     public static Clause Removal(string[] names) => names is [var one]
         ? new Clause($"if {one} will not return, remove it", $"keva cluster down {one}")
@@ -117,21 +109,35 @@ internal sealed class HealthAdvice(OverallHealth overall)
     private static IEnumerable<Advice> StepsOf(params IEnumerable<string>[] texts) =>
         texts.SelectMany(some => some).Select(text => Advice.Step(text));
 
-    private Advice DescribeSafeStops() => health switch
+    private Advice DescribeSafeStops()
     {
-        { HasMajority: not true } or { UnusableCertificates: not [] } => StopNoNode,
-        _ when overall.Spare > 0 && !Problems.Any() => Advice.Remark($"safe: stopping any {Count(overall.Spare)} at a time"),
-        { Spare: 0 } when !Problems.Any() => Advice.Remark(
-            $"any failure stops writes: add nodes until there are {ClusterHealth.MinVoters} voters "
-            + $"(keva start --join {health.Members[0].Address})"),
-        _ when (overall.Spare <= 0 || overall.Detours.Count > 0) && RequiredNodes is { Length: > 0 } needed => WarnOfStopping(needed),
-        _ => Advice.Warning($"of the others, no more than {Count(Math.Max(1, overall.Spare))} at a time may be stopped"),
-    };
+        if (health is { HasMajority: not true } or { UnusableCertificates: not [] })
+        {
+            return StopNoNode;
+        }
+
+        if (health.Spare == 0 && !Problems.Any())
+        {
+            return Advice.Remark(
+                $"any failure stops writes: add nodes until there are {ClusterHealth.MinVoters} voters "
+                + $"(keva start --join {health.Members[0].Address})");
+        }
+
+        if (overall.Needed is { Length: > 0 } needed)
+        {
+            return WarnOfStopping(needed);
+        }
+
+        var stopping = health.Stopping.Length;
+        return overall.Spare > 0 && stopping == 0 && !Problems.Any()
+            ? Advice.Remark($"safe: stopping any {Count(overall.Spare)} at a time")
+            : Advice.Warning($"of the others, no more than {Count(Math.Max(1, overall.Spare - stopping))} at a time may be stopped");
+    }
 
     private Advice WarnOfStopping(string[] needed)
     {
         var words = $"do not stop {List(needed, "or")}";
-        var warning = Problems.Any() ? Clause.UntilThen(words) : $"while replicas move, {words}";
+        var warning = Problems.Any() ? Clause.UntilThen(words) : $"while a member stops, or votes or replicas move, {words}";
         return health.Spare > 0 && overall.MayStop.Count(IsRunning) > 1
             ? Advice.Warning(warning, "stop the others only one at a time")
             : Advice.Warning(warning);

@@ -25,6 +25,9 @@ internal sealed record MemberHealth(NodeId Id, string Name, string Address, Voti
 
     public MemberFitness Fitness { get; init; }
 
+    /// <summary>Whether the member still runs, but has got SIGTERM or leave to stop, or waits for its removal.</summary>
+    public bool IsStopping { get; init; }
+
     /// <summary>Why the member neither votes nor serves; null if it is not known to be in quarantine.</summary>
     public Quarantine? Quarantine { get; private init; }
 

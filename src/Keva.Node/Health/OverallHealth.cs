@@ -14,14 +14,27 @@ internal sealed record OverallHealth(ClusterHealth Main, SpaceSummary Spaces)
     /// <summary>A node knows the detours in which it takes part. <c>keva cluster status</c> knows all.</summary>
     public IReadOnlyList<Detour> Detours { get; init; } = [];
 
+    /// <summary>
+    /// For <c>keva cluster status</c>: the members that the leader does not let stop. The command knows what each member says about
+    /// itself, but only the leader knows the stopping members, and both sets of voters during a change.
+    /// </summary>
+    public IReadOnlyList<string> KeptByLeader { get; init; } = [];
+
     public string[] Relays => [.. Detours.Select(detour => detour.Relay).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
 
     /// <summary>How many more failures every group survives; negative if a group accepts no writes, and zero if that is unknown.</summary>
     public int Spare => Spaces.Count == 0 ? MainSpare : Math.Min(MainSpare, Spaces.Spare);
 
     /// <summary>The members that no group needs. Any one of them may stop, but not necessarily several.</summary>
-    public IEnumerable<MemberHealth> MayStop =>
-        Main.MayStop.Where(member => !Spaces.Needed.Concat(Relays).Contains(member.Name, StringComparer.Ordinal));
+    public IEnumerable<MemberHealth> MayStop => Main.MayStop.ExceptBy(Needed, member => member.Name, StringComparer.Ordinal);
+
+    /// <summary>The running nodes that must not stop, because a Raft group would then accept no writes. Ordered by name.</summary>
+    public string[] Needed =>
+    [
+        .. Main.Members.Where(member => member.Standing == MemberStanding.Serves && !Main.CanSpare(member)).Select(member => member.Name)
+            .Union([.. Spaces.Needed, .. Relays, .. KeptByLeader], StringComparer.Ordinal)
+            .Order(StringComparer.Ordinal),
+    ];
 
     // A relayed link works now, but it fails with its relay.
     private int MainSpare => Detours.Count == 0 || Main.Spare <= 0

@@ -73,7 +73,7 @@ internal sealed record SpaceHealth(string Prefix, uint Group, ClusterHealth Repl
 
     /// <summary>The nodes that may be running, and that an operator must not stop.</summary>
     public IEnumerable<MemberHealth> Needed =>
-        Holders.Where(member => (member.Standing != MemberStanding.Silent || IsRunning(member.Id)) && Needs(member.Id));
+        Holders.Where(member => (member.Standing != MemberStanding.Silent || IsRunning(member.Id)) && !CanSpare(member.Id));
 
     /// <summary>The voters that are still members of the cluster, but do not answer.</summary>
     public IEnumerable<MemberHealth> Missing => Voters.Where(member => member.Standing == MemberStanding.Silent).Except(Removed);
@@ -81,6 +81,9 @@ internal sealed record SpaceHealth(string Prefix, uint Group, ClusterHealth Repl
     private IEnumerable<MemberHealth> Voters => Replicas.Members.Where(member => member.IsVoter);
 
     public bool IsOn(NodeId node) => Holders.Any(member => member.Id == node);
+
+    /// <summary>Whether the node may stop beside the nodes that are stopping already.</summary>
+    public bool CanSpare(NodeId node) => !Needs(node, Nodes.Stopping);
 
     /// <summary>Whether the node may have a replica, and the space is not known to accept writes without that replica.</summary>
     /// <param name="node">The node.</param>

@@ -90,7 +90,11 @@ internal enum VotingPart : byte
 }
 
 /// <summary>The health of one member, as the leader evaluates it.</summary>
-internal readonly record struct MemberReport(NodeId Member, VotingPart Part, MemberStanding Standing);
+internal readonly record struct MemberReport(NodeId Member, VotingPart Part, MemberStanding Standing)
+{
+    /// <summary>In group 0: whether the member still runs, but has announced its stop.</summary>
+    public bool IsStopping { get; init; }
+}
 
 /// <summary>Two members that cannot reach each other. The lower id comes first.</summary>
 internal readonly record struct BrokenLink(NodeId One, NodeId Other)

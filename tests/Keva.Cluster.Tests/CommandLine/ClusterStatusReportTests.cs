@@ -57,6 +57,22 @@ public sealed class ClusterStatusReportTests
         Assert.EndsWith("run keva cluster upgrade", report.Advice.Last(), StringComparison.Ordinal);
     }
 
+    // Only the leader knows the outgoing voters of a change, and the members that have announced their stop.
+    [Theory]
+    [InlineData("host1")]
+    [InlineData("host2")]
+    public void Status_lets_no_member_stop_that_the_leader_keeps(string asked)
+    {
+        var leader = WithHealth("host2", "host2");
+        leader = leader with { Health = leader.Health with { MayStop = ["host3"] } };
+        MemberAnswer[] answers = [Answer("host1", WithHealth("host1", "host2")), Answer("host2", leader), .. Answers("host3")];
+
+        var report = ReportOf(answers.Single(answer => answer.Name == asked).View!, answers);
+
+        Assert.Equal(["host3"], report.MayStop);
+        Assert.EndsWith("do not stop host1 or host2", Assert.Single(report.Advice), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void One_unusable_certificate_makes_every_stop_unsafe()
     {
@@ -351,7 +367,8 @@ public sealed class ClusterStatusReportTests
     private static ClusterModel WithHealth(string by, string leader, string? silent = null)
     {
         var model = ModelOf(leader, by, failed: silent is null ? [] : [silent]);
-        return model with { Health = model.Health with { JudgedBy = leader } };
+        string[] mayStop = silent is null ? ["host1", "host2", "host3"] : [silent];
+        return model with { Health = model.Health with { JudgedBy = leader, MayStop = mayStop } };
     }
 
     private static ClusterStatusReport ReportOf(ClusterModel seen, IEnumerable<MemberAnswer> answers) =>

@@ -66,9 +66,10 @@ public sealed class RestartRulesTests
                 node.Name, node.Name, $"{node.Name}:3700", $"{node.Name}:3800", node.Name == "b" ? "leader" : "voter",
                 node.State == 'd' ? "failed" : "up", 9, 9, null, "1.0.0", Standing: node.State == 'd' ? "silent" : "serves")),
         ];
-        var health = new HealthModel("b", Voters: 0, Serving: 0, Needed: 0, Survives: 0, HasQuorum: null, [], [], "", [], [])
+        string[] names = [.. states.Select(node => node.Name)];
+        var health = new HealthModel("b", Voters: 0, Serving: 0, Needed: 0, Survives: 0, HasQuorum: null, MayStop: names, [], "", [], [])
         {
-            Spaces = lagging is null ? null : new() { Count = 1, Needed = [.. states.Select(node => node.Name).Except([lagging])] },
+            Spaces = lagging is null ? null : new() { Count = 1, Needed = [.. names.Except([lagging])] },
         };
         MemberAnswer[] answers =
             [.. states.Select(node => new MemberAnswer(node.Name, node.State == 'd' ? null : ViewOf(node.Name, node.State), null, []))];

@@ -90,7 +90,11 @@ internal sealed class ClusterStatusReport
         var summary = views.Where(view => view.Ready).OrderBy(view => view != basis).DefaultIfEmpty(seen)
             .Select(view => view.Health.Spaces)
             .FirstOrDefault(reported => reported is not null);
-        Overall = new OverallHealth(Health, summary ?? SpaceSummary.None) { Detours = SurveyedHealth.DetoursOf(answers) };
+        Overall = new OverallHealth(Health, summary ?? SpaceSummary.None)
+        {
+            Detours = SurveyedHealth.DetoursOf(answers),
+            KeptByLeader = SurveyedHealth.KeptByLeader(basis, views),
+        };
         Members = [.. basis.Members.Select(member => LineOf(member, answers.FirstOrDefault(answer => answer.Name == member.Name)) with
         {
             // A node that has started since the change may not know it.

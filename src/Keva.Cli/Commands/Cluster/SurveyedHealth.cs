@@ -54,6 +54,22 @@ internal static class SurveyedHealth
         return new ClusterHealth(members, [.. links], hasLeader);
     }
 
+    /// <summary>The serving members that the leader does not let stop. So status never allows a stop that the permit would refuse.</summary>
+    /// <param name="basis">The cluster as the leader sees it; if the leader does not answer, as another node sees it.</param>
+    public static string[] KeptByLeader(ClusterModel basis, IReadOnlyList<ClusterModel> views)
+    {
+        // A node that is not ready may have an old table of spaces.
+        var judged = views.Where(view => view is { Ready: true, Health.JudgedBy: not null } && view.Term >= basis.Term)
+            .MinBy(view => view != basis);
+        if (judged is null)
+        {
+            return [];
+        }
+
+        var serving = judged.Members.Where(member => StandingOf(member.Standing) == MemberStanding.Serves);
+        return [.. serving.Select(member => member.Name).Except(judged.Health.MayStop, StringComparer.Ordinal)];
+    }
+
     public static Detour[] DetoursOf(IReadOnlyList<MemberAnswer> answers) =>
     [
         .. answers

@@ -135,14 +135,16 @@ internal sealed class HealthMonitor(NodeId self)
             measured.IsConnected(id) && !measured.HasFailed(id) ? MemberStanding.Unknown : MemberStanding.Silent;
     }
 
-    private static HealthReport Report(
+    private HealthReport Report(
         HealthMeasurements measured, Func<NodeId, MemberStanding> standingOf, ImmutableArray<BrokenLink> links)
     {
         var configuration = measured.Configuration;
-        return new HealthReport(
-            measured.Leadership.Term,
-            [.. configuration.Members.Select(member => new MemberReport(member.Id, VotingPartOf(member.Id), standingOf(member.Id)))],
-            links);
+        return new HealthReport(measured.Leadership.Term, [.. configuration.Members.Select(member => ReportOn(member.Id))], links);
+
+        MemberReport ReportOn(NodeId id) => new(id, VotingPartOf(id), standingOf(id))
+        {
+            IsStopping = id == self ? measured.IsStopping : standingOf(id) != MemberStanding.Silent && IsStopping(id, measured.Now),
+        };
 
         VotingPart VotingPartOf(NodeId id) =>
             (configuration.Voters.Contains(id) ? VotingPart.Voter : VotingPart.None)
@@ -185,6 +187,7 @@ internal sealed class HealthMonitor(NodeId self)
         return new MemberHealth(report.Member, name, member?.PeerAddress ?? "", report.Part, report.Standing)
         {
             Fitness = report.Standing == MemberStanding.Silent ? default : measured.FitnessOf(report.Member),
+            IsStopping = report.IsStopping,
         };
     }
 

@@ -74,6 +74,7 @@ internal static class HealthCodec
             LogTime = message.LogTime,
             Parts = ByteString.CopyFrom([.. message.Members.Select(member => (byte)member.Part)]),
             Standings = ByteString.CopyFrom([.. message.Members.Select(member => (byte)member.Standing)]),
+            StoppingMembers = { message.Members.Where(member => member.IsStopping).Select(member => member.Member.Value) },
             LimitedMembers = { message.Capacities.Select(one => one.Member.Value) },
             UsedBytes = { message.Capacities.Select(one => one.Capacity.UsedBytes) },
             MaxBytes = { message.Capacities.Select(one => one.Capacity.MaxBytes) },
@@ -106,8 +107,12 @@ internal static class HealthCodec
             return null;
         }
 
+        var stopping = wire.StoppingMembers.ToHashSet();
         var members = wire.Members.Select(
-            (id, i) => new MemberReport(new NodeId(id), (VotingPart)wire.Parts[i], (MemberStanding)wire.Standings[i]));
+            (id, i) => new MemberReport(new NodeId(id), (VotingPart)wire.Parts[i], (MemberStanding)wire.Standings[i])
+            {
+                IsStopping = stopping.Contains(id),
+            });
         var links = wire.BrokenLinks.Chunk(2).Select(ends => new BrokenLink(new NodeId(ends[0]), new NodeId(ends[1])));
         var capacities = wire.LimitedMembers.Select(
             (id, i) => new MemberCapacity(new NodeId(id), new NodeCapacity(wire.UsedBytes[i], wire.MaxBytes[i])));

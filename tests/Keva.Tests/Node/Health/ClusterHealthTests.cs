@@ -123,6 +123,24 @@ public sealed class ClusterHealthTests
         Assert.True(stops > RandomClusters / 4, $"only {stops} stops were called safe");
     }
 
+    [Fact]
+    public void A_quorum_remains_after_a_safe_stop_and_the_stops_that_have_begun()
+    {
+        var random = new Random(1);
+        var stops = 0;
+        for (var i = 0; i < RandomClusters; i++)
+        {
+            var health = RandomCluster(random).WithMembers(member => member with { IsStopping = random.Next(4) == 0 });
+            foreach (var stopped in health.MayStop.Where(member => member.Standing == Serves && health.Stopping.Length > 0))
+            {
+                stops++;
+                Assert.True(CanDecideWithout(health, [stopped.Id, .. health.Stopping]), $"{Describe(health)}: {stopped.Name} is needed");
+            }
+        }
+
+        Assert.True(stops > RandomClusters / 100, $"only {stops} stops were called safe");
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -90,6 +90,8 @@ internal static class Samples
             Capacities = [new MemberCapacity(Host2.Id, new NodeCapacity(1000, 1024))],
             Groups = [new GroupSize(new GroupId(3), 400)],
         }),
+        ("HealthReport with a stopping member",
+            new HealthReport(new Term(7), [new(Host2.Id, VotingPart.Voter, MemberStanding.Serves) { IsStopping = true }], [])),
         ("FitnessReport", new FitnessReport(Handicap.SlowDisk, Inquiry.Reports, TimeSpan.FromMilliseconds(1), IsStuck: true, [Host2.Id])),
         ("FitnessProbe", new FitnessProbe(new byte[3])),
         ("ClientRequest", new ClientRequest(5, "question"u8.ToArray())),

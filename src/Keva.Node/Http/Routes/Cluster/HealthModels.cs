@@ -26,7 +26,7 @@ internal static class HealthModels
 
     public static HealthModel ToModel(SpaceHealth space)
     {
-        var mayStop = space.Replicas.Members.UnionBy(space.Holders, member => member.Id).Where(member => !space.Needs(member.Id));
+        var mayStop = space.Replicas.Members.UnionBy(space.Holders, member => member.Id).Where(member => space.CanSpare(member.Id));
         return ToGroupModel(space.Replicas, space.Spare, space.HasMajority, space.HasMajority == true ? mayStop : []) with
         {
             Sentence = SpaceAdvice.Summarize(space),

@@ -34,9 +34,13 @@ namespace Keva.Store;
 /// ff 'p' | prefix                                            a <see cref="Space"/>; with no prefix: the last group number used, uint32
 /// ff 'r'                                                     the entry from which the cluster was recovered: term, index as int64
 /// ff 'r' 'c'                                                 the ids that the cluster had before its recoveries, as text
+/// ff 'r' 'd'                                                 the desired number of members, as text
+/// ff 'r' 'd' 'r'                                             that number is recent; no value; expires
 /// ff 'r' 'f'                                                 the cluster's id, as text, once its unattended recovery is finished
-/// ff 'r' 'm'                                                 the desired number of members, as text, while the leader removes others
-/// ff 'r' 's' | name                                          a member waits to stop; with no name: the member that may stop, as text
+/// ff 'r' 'i' | name                                          a member wants to stop (<c>StopIntent</c>); expires
+/// ff 'r' 'm'                                                 only from release 1.3.0: the desired number of members; expires
+/// ff 'r' 's'                                                 the stop permit: the name of the member that may stop; expires
+/// ff 'r' 's' | name                                          only from release 1.3.0: a member waits to stop; expires
 /// ff 't'                                                     the last term, int64, in which the store renewed all sessions
 /// ff 'u'                                                     only the memory limits the number of sessions; no value
 /// ff 'v'                                                     the command version that a user has just asked for, uint16
@@ -78,8 +82,14 @@ internal static class SystemKeys
     internal static readonly ReadOnlyMemory<byte> RecoveredFrom = new byte[] { Mark, (byte)'r' };
     internal static readonly ReadOnlyMemory<byte> FormerClusters = new byte[] { Mark, (byte)'r', (byte)'c' };
     internal static readonly ReadOnlyMemory<byte> RecoveryFinished = new byte[] { Mark, (byte)'r', (byte)'f' };
-    internal static readonly ReadOnlyMemory<byte> DesiredMembers = new byte[] { Mark, (byte)'r', (byte)'m' };
-    internal static readonly ReadOnlyMemory<byte> Stops = new byte[] { Mark, (byte)'r', (byte)'s' };
+
+    /// <summary>The key prefix of the few records about the cluster's members and its recoveries.</summary>
+    internal static readonly ReadOnlyMemory<byte> ClusterRecords = RecoveredFrom;
+
+    internal static readonly ReadOnlyMemory<byte> DesiredMembers = new byte[] { Mark, (byte)'r', (byte)'d' };
+    internal static readonly ReadOnlyMemory<byte> DesiredMembersAreRecent = new byte[] { Mark, (byte)'r', (byte)'d', (byte)'r' };
+    internal static readonly ReadOnlyMemory<byte> StopIntents = new byte[] { Mark, (byte)'r', (byte)'i' };
+    internal static readonly ReadOnlyMemory<byte> StopPermit = new byte[] { Mark, (byte)'r', (byte)'s' };
     internal static readonly ReadOnlyMemory<byte> Layout = new byte[] { Mark, (byte)'l' };
 
     internal static readonly ReadOnlyMemory<byte> Changes = new byte[] { Mark, (byte)'h' };

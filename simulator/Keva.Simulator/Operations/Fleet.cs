@@ -23,6 +23,7 @@ internal sealed class Fleet
         All = [.. cluster.Machines.Select(machine => new SupervisedNode(cluster, machine))];
         Faults = new FleetFaults(cluster, this, random.Fork());
         Majorities = new MajorityRule(cluster, Faults);
+        WantedPods = new WantedPodsRule(cluster);
         Operator = new FleetOperator(cluster, this, revive, random.Fork());
         cluster.SeedList = () => Wanted.Select(node => node.Machine);
     }
@@ -37,6 +38,8 @@ internal sealed class Fleet
 
     public MajorityRule Majorities { get; }
 
+    public WantedPodsRule WantedPods { get; }
+
     public FleetOperator Operator { get; }
 
     public void Start(int nodes)
@@ -44,7 +47,7 @@ internal sealed class Fleet
         foreach (var node in All)
         {
             node.Machine.RepairDisk();
-            node.Permitted += permit => OnPermitted(node, permit.Reason);
+            node.Permitted += permit => OnPermitted(node, hasPermit: permit.Outcome == StopOutcome.Permit);
         }
 
         Array.ForEach(All[..nodes], node => node.IsWanted = true);
@@ -121,9 +124,8 @@ internal sealed class Fleet
 
     public static string NamesOf(IEnumerable<SupervisedNode> nodes) => string.Join(", ", nodes);
 
-    private void OnPermitted(SupervisedNode node, string reason)
+    private void OnPermitted(SupervisedNode node, bool hasPermit)
     {
-        var hasPermit = reason.StartsWith("the cluster can spare", StringComparison.Ordinal);
         if (hasPermit && !node.IsWanted && cluster.Plan.Operations!.IsStatefulSet)
         {
             cluster.Guard(() => Majorities.CheckSurplusPod(node.Machine));
@@ -151,6 +153,11 @@ internal sealed class Fleet
             .Select(process => process.Machine.Identity.Current).Where(identity => identity.IsFormed)
             .Select(identity => identity.Cluster).Distinct().Count();
         cluster.Guard(() => Require(clusters <= 1, "only one cluster serves", $"the running nodes belong to {clusters} clusters"));
+        if (cluster.Plan.Operations!.IsStatefulSet)
+        {
+            cluster.Guard(() => WantedPods.Check(Wanted));
+        }
+
         cluster.After(random.Between(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(400)), Tick);
     }
 }

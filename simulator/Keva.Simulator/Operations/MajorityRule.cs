@@ -1,3 +1,4 @@
+using Keva.Node.Membership.Stops;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Simulator.Rules;
@@ -28,9 +29,6 @@ internal sealed class MajorityRule(SimulatedCluster cluster, FleetFaults faults)
     // A node stops waiting for its permit after ten seconds without a majority.
     private static readonly TimeSpan FaultMemory = TimeSpan.FromSeconds(15);
 
-    // A crash of the leader can delay the news of a desired state beyond the time for which a pod waits.
-    private static readonly TimeSpan DesiredStateDelay = TimeSpan.FromSeconds(90);
-
     /// <summary>Whether the supervisor means to stop the whole cluster.</summary>
     public bool IsShutdown { get; set; }
 
@@ -46,7 +44,8 @@ internal sealed class MajorityRule(SimulatedCluster cluster, FleetFaults faults)
     /// <summary>Call this if a pod that was scaled away stops while it is still a member.</summary>
     public void CheckSurplusPod(SimulatedMachine pod)
     {
-        if (IsShutdown || !cluster.ChecksRules || faults.WasActiveSince(cluster.World.Now - DesiredStateDelay))
+        // A crash of the leader can delay the news of a desired state beyond the time for which a pod waits.
+        if (IsShutdown || !cluster.ChecksRules || faults.WasActiveSince(cluster.World.Now - DesiredMembers.FileDelay))
         {
             return;
         }

@@ -22,6 +22,7 @@ internal sealed class StatefulSetChanges(SimulatedCluster cluster, Fleet fleet, 
     public void Apply(int replicas, TimeSpan maxDelay)
     {
         cluster.Log($"the supervisor sets replicaCount to {replicas}; {Order.ReplaceLineEndings("; ")}");
+        var shrinks = replicas < members;
         members = replicas;
         foreach (var pod in fleet.All[..MaxPods])
         {
@@ -31,6 +32,10 @@ internal sealed class StatefulSetChanges(SimulatedCluster cluster, Fleet fleet, 
         }
 
         Array.ForEach(fleet.All[replicas..], pod => pod.Terminate());
+        if (shrinks)
+        {
+            fleet.WantedPods.OnScaledDown();
+        }
     }
 
     public void MakeOne()

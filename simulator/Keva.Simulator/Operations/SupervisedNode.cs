@@ -1,5 +1,4 @@
 using System.Text;
-using Keva.Api;
 using Keva.Node.Membership.Stops;
 using Keva.Node.Recovery.Unattended;
 using Keva.Simulator.World;
@@ -26,7 +25,7 @@ internal class SupervisedNode : ISupervisor
     }
 
     /// <summary>The node has got leave to stop.</summary>
-    public event Action<StopPermitModel>? Permitted;
+    public event Action<StopAnswer>? Permitted;
 
     public SimulatedMachine Machine => machine;
 
@@ -107,10 +106,10 @@ internal class SupervisedNode : ISupervisor
         cluster.WhenEnded(process, () => Volumes.Take(step, process, () => cluster.After(duration, () => IsRecovering = false)));
     }
 
-    private void OnPermit(SimulatedProcess process, StopPermitModel permit)
+    private void OnPermit(SimulatedProcess process, StopAnswer permit)
     {
         cluster.Log($"{process} asks to stop: {permit.Reason}");
-        if (permit.Granted && !process.IsEnded)
+        if (permit.IsGranted && !process.IsEnded)
         {
             Permitted?.Invoke(permit);
             cluster.Stop(machine);

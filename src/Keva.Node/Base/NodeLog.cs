@@ -209,6 +209,9 @@ internal static partial class NodeLog
     [LoggerMessage(525, LogLevel.Warning, "This node could not leave its cluster, and stops as a member: {Problem}")]
     public static partial void NotLeft(ILogger logger, string problem);
 
+    [LoggerMessage(3301, LogLevel.Information, "Removed {Member}, because the desired state has members = {Members}")]
+    public static partial void SurplusRemoved(ILogger logger, string member, int members);
+
     [LoggerMessage(529, LogLevel.Warning, "This node had no time to finish leaving, and may still be a member; see keva cluster status")]
     public static partial void LeaveCutShort(ILogger logger);
 

@@ -80,6 +80,9 @@ internal enum NodeAbilities : ulong
 
     /// <summary>The node serves no cluster below <see cref="CommandVersions.Floor"/>, but raises its version.</summary>
     VersionFloor = 134217728,
+
+    /// <summary>As the leader, the node answers the intents to stop, and reports which members are stopping.</summary>
+    DecidesStops = 268435456,
 }
 
 /// <summary>The handshake message, which two nodes exchange at the beginning of every connection.</summary>

@@ -171,6 +171,7 @@ internal sealed class RaftActor : UntypedActor, IWithTimers
             case TransferLeadership message: Sender.Tell(new TransferBegun(driver.RequestTransfer(message.Target))); break;
             case Campaign: driver.Core.Campaign(); break;
             case AnnounceStop: stop.Announce(setup.Now()); break;
+            case CancelStop: stop.Cancel(); break;
             case PrepareToStop message: OnPrepareToStop(message); break;
             case CopyLog: Sender.Tell(Raft.Driver.Recovery.LogOf(driver.Core)); break;
             default: Unhandled(input); break;

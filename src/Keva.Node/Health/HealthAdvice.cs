@@ -79,6 +79,9 @@ internal sealed class HealthAdvice(OverallHealth overall)
         }
     }
 
+    /// <summary>Why the cluster cannot spare a member that is not in <see cref="OverallHealth.MayStop"/>.</summary>
+    public string WhyNeeded => Problems.Concat(health.Stopping.Select(id => $"{NameOf(id)} is stopping")).FirstOrDefault(Summary);
+
     /// <summary>The texts of the <see cref="Items"/>.</summary>
     public IEnumerable<string> Steps => Items.Select(advice => advice.Text);
 

@@ -86,6 +86,7 @@ internal sealed class NodeLifecycle(NodeSettings settings, NodePorts ports) : IA
         using var timeout = new CancellationTokenSource(timeLimit, ports.Clock);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(force, timeout.Token);
         ending.Cancel();
+        node.Root.Tell(AnnounceStop.Instance, ActorRefs.NoSender);
 
         // This comes first, because the last changes can be saved only while the Raft groups serve.
         await SaveLastChangesAsync(node, deadline.Token);
@@ -154,6 +155,7 @@ internal sealed class NodeLifecycle(NodeSettings settings, NodePorts ports) : IA
         Spaces = State.Spaces,
         Feeds = State.Feeds,
         Readiness = State.Readiness,
+        Names = settings.Membership.Names,
         Checkpoints = ports.Checkpoints,
         Statistics = ports.Statistics,
         Backlog = backlog,

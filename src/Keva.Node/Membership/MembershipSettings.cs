@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Keva.Node.Configuration;
 using Keva.Node.Configuration.Layers;
 
 namespace Keva.Node.Membership;
@@ -43,6 +44,9 @@ internal sealed record MembershipSettings
 
     /// <summary>Whether the node leaves its cluster when it stops.</summary>
     internal bool LeaveOnStop { get; init; }
+
+    /// <summary>The names that the desired state counts; null if the node has no desired state.</summary>
+    internal NumberedNames? Names => DesiredStateFile is "" ? null : NumberedNames.Of(Founders);
 
     internal bool IsInOtherZone => !MayLeadIn(Zone);
 

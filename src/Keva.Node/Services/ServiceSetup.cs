@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Hosting;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Configuration;
 using Keva.Node.Contracts;
 using Keva.Node.Contracts.Statistics;
 using Keva.Node.Group.Feeds;
@@ -31,6 +32,9 @@ internal sealed record ServiceSetup
     public required ChangeFeeds Feeds { get; init; }
 
     public required SpaceReadiness Readiness { get; init; }
+
+    /// <summary>The names that the desired state counts; null if the node has no desired state.</summary>
+    public required NumberedNames? Names { get; init; }
 
     /// <summary>The checkpoint of group 0.</summary>
     public required ICheckpointStore Checkpoints { get; init; }

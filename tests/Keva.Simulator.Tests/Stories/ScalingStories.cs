@@ -86,15 +86,52 @@ public sealed class ScalingStories
     [Fact]
     public void A_pod_that_is_wanted_again_stops_waiting_for_its_removal() => StatefulSet.Run(5, set =>
     {
-        set.First.Operate("a transfer", operations => operations.Members.TransferAsync("n1"));
-        set.Pods[4].DesiredState = "members = 4";
-        set.Cluster.Wait(TimeSpan.FromSeconds(2));
-        var incarnation = set.Pods[4].Machine.Incarnations;
+        // The permit of another member holds the removal back.
+        Assert.True(set.First.Call("a permit", services => services.Operations.Stops.AskAsync(StopKind.Restart)).IsGranted);
+        set.Desire(4);
+        set.Scale(4);
+        set.Cluster.Wait(TimeSpan.FromSeconds(10));
+        var pod = set.Pods[4];
+        var incarnation = pod.Machine.Incarnations;
+        Assert.True(pod.IsTerminating);
 
-        set.Pods[4].Terminate();
+        set.Desire(5);
+        set.Scale(5);
 
-        set.Cluster.WaitUntil("n5 has restarted", () => set.Pods[4].Machine.Incarnations > incarnation);
+        set.Cluster.WaitUntil("n5 has restarted", () => pod.Machine.Incarnations > incarnation);
         set.WaitUntilWhole();
+        Assert.False(set.Cluster.Simulated.Rules.Raft.Configurations.WasRemoved(pod.Machine.Node));
+    });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_new_pod_that_stops_stays_a_member_although_the_older_pods_have_the_old_number(bool crashes) => StatefulSet.Run(3, set =>
+    {
+        GrowWithOldFiles(set, 5);
+        var pod = set.Pods[4];
+        pod.HeldUntil = set.Cluster.Now + TimeSpan.FromSeconds(40);
+
+        Action stop = crashes ? pod.Node.Crash : () => pod.Terminate();
+        stop();
+        set.Cluster.WaitUntil("n5 has ended", () => !pod.Node.IsRunning);
+
+        set.WaitUntilWhole();
+        Assert.False(set.Cluster.Simulated.Rules.Raft.Configurations.WasRemoved(pod.Machine.Node));
+    });
+
+    [Fact]
+    public void A_pod_that_restarts_with_its_old_file_does_not_lower_the_number() => StatefulSet.Run(3, set =>
+    {
+        GrowWithOldFiles(set, 5);
+        set.First.Crash();
+        set.Cluster.WaitUntil("n1 has restarted", () => set.Pods[0].IsAvailable);
+
+        set.Pods[4].HeldUntil = TimeSpan.MaxValue;
+        set.Cluster.CrashAndDetect(set.Pods[4].Node);
+        set.Cluster.Wait(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(5, set.First.View.Health.Members.Count);
     });
 
     [Fact]
@@ -126,10 +163,13 @@ public sealed class ScalingStories
     [InlineData(5, 3, 0)]
     [InlineData(5, 3, 1)]
     public void Scaling_to_zero_removes_no_member_although_the_leader_has_an_old_smaller_number(int pods, int old, int secondsLate) =>
-        StatefulSet.Run(pods, set =>
+        StatefulSet.Run(3, set =>
         {
+            set.Desire(old);
+            set.Scale(old);
+            set.WaitUntilWhole();
+            GrowWithOldFiles(set, pods);
             set.First.Operate("a transfer", operations => operations.Members.TransferAsync("n1"));
-            set.Pods[0].DesiredState = $"members = {old}";
             set.Cluster.Wait(TimeSpan.FromSeconds(2));
 
             set.Scale(1);
@@ -149,7 +189,7 @@ public sealed class ScalingStories
     [Fact]
     public void No_running_member_is_removed_while_another_one_has_the_permit() => StatefulSet.Run(3, set =>
     {
-        Assert.True(set.Pods[1].Node.Call("a permit", services => services.Operations.Stops.AskAsync(StopKind.Restart)).Granted);
+        Assert.True(set.Pods[1].Node.Call("a permit", services => services.Operations.Stops.AskAsync(StopKind.Restart)).IsGranted);
         set.Desire(1);
         set.Scale(2);
 
@@ -208,6 +248,14 @@ public sealed class ScalingStories
 
         Assert.Equal(5, set.First.View.Members.Count);
     });
+
+    // Only the new pods get the new file.
+    private static void GrowWithOldFiles(StatefulSet set, int replicas)
+    {
+        Array.ForEach(set.Pods[set.Wanted.Length..], pod => pod.DesiredState = $"members = {replicas}");
+        set.Scale(replicas);
+        set.WaitUntilWhole();
+    }
 
     private static void ScaleWhileWriting(StatefulSet set, int replicas, int secondsLate)
     {

@@ -1,7 +1,8 @@
-using Keva.Api;
+using Keva.Node.Contracts;
 using Keva.Node.Membership.Stops;
 using Keva.Raft.Messages;
 using Keva.Simulator.Tests.Scripting;
+using Keva.Store.Commands;
 
 namespace Keva.Simulator.Tests.Stories;
 
@@ -11,13 +12,13 @@ public sealed class StopStories
     public void Of_three_restarts_at_once_only_one_gets_the_permit() => Story.Run(cluster =>
     {
         cluster.WaitUntil("any node may stop", () => cluster.Nodes.All(node => node.View.Health.Spare == 1));
-        List<StopPermitModel> permits = [];
+        List<StopAnswer> permits = [];
 
         cluster.Do(() => Array.ForEach(
             cluster.Nodes, node => node.Process.TryOperate(operations => operations.Stops.AskAsync(StopKind.Restart), permits.Add)));
 
         cluster.WaitUntil("all have answered", () => permits.Count == 3);
-        Assert.Single(permits, permit => permit.Granted);
+        Assert.Single(permits, permit => permit.IsGranted);
     });
 
     [Theory]
@@ -50,20 +51,77 @@ public sealed class StopStories
         followers[0].Stop();
         cluster.Wait(TimeSpan.FromMilliseconds(10));
 
-        Assert.False(Ask(asksLeader ? leader : followers[1]).Granted);
+        Assert.False(Ask(asksLeader ? leader : followers[1]).IsGranted);
+    });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Status_and_the_permit_count_a_member_as_gone_from_its_permit_until_it_cancels(bool isLeader) => Story.Run(cluster =>
+    {
+        cluster.WaitUntil("any node may stop", () => cluster.Nodes.All(node => MayStop(node).Length == 3));
+        var holder = isLeader ? cluster.Leader : cluster.Follower;
+
+        Assert.True(Ask(holder).IsGranted);
+        cluster.Wait(TimeSpan.FromSeconds(1));
+        Assert.All(cluster.Nodes, node => Assert.Equal([holder.Name], MayStop(node)));
+
+        holder.Operate("the cancellation", operations => operations.Stops.ReturnAsync());
+        cluster.Wait(TimeSpan.FromSeconds(1));
+        Assert.All(cluster.Nodes, node => Assert.Equal(3, MayStop(node).Length));
+        Assert.True(Ask(cluster.AllBut(holder)[0]).IsGranted);
+    });
+
+    [Fact]
+    public void No_second_voter_may_stop_while_one_that_has_got_SIGTERM_still_runs() => Story.Run(
+        new ClusterShape(Joiners: 1) { Settings = ["membership.voters=3"] },
+        cluster =>
+        {
+            // The stopping voter waits in vain for a learner that cannot catch up.
+            var learner = cluster.Joiners[0];
+            learner.Join(cluster.Leader);
+            learner.WaitUntilReady();
+            learner.Machine.Journal.IsFull = true;
+            cluster.Leader.Set("a", "1");
+            cluster.Wait(TimeSpan.FromSeconds(3));
+            var stopping = cluster.Nodes.First(node => node != cluster.Leader);
+            var others = cluster.Nodes.Except([stopping]).ToArray();
+
+            cluster.Do(() => cluster.Simulated.Stop(stopping.Machine));
+            cluster.Wait(TimeSpan.FromMilliseconds(500));
+
+            Assert.All(others, witness => Assert.Empty(MayStop(witness).Intersect(others.Select(node => node.Name))));
+            Assert.False(Ask(others[0]).IsGranted);
+            Assert.True(stopping.IsRunning);
+        });
+
+    [Fact]
+    public void A_permit_that_a_node_of_the_previous_release_has_taken_holds_the_others_back() => Story.Run(cluster =>
+    {
+        // Right after its start, a node deletes a permit with its name.
+        cluster.Wait(TimeSpan.FromSeconds(3));
+        byte[] key = [0xff, .. "rs"u8];
+
+        cluster.Nodes[0].Call("the write", services => services.Operations.Main.TransactAsync(
+            Transaction.Of(TransactionStep.Set(key, "n1"u8.ToArray()))));
+
+        Assert.Equal("n1", Ask(cluster.Nodes[1]).Holder);
+        Assert.True(Ask(cluster.Nodes[0]).IsGranted);
+        var permit = cluster.Nodes[1].Call("the permit", services => services.Operations.Main.GetAsync(key));
+        Assert.Equal("n1"u8.ToArray(), permit.Value.ToArray());
     });
 
     [Fact]
     public void A_shutdown_releases_all_nodes_only_if_all_ask_for_it() => Story.Run(cluster =>
     {
         cluster.WaitUntil("any node may stop", () => cluster.Nodes.All(node => node.View.Health.Spare == 1));
-        Assert.True(Ask(cluster.Nodes[0], StopKind.Shutdown).Granted);
-        Assert.False(Ask(cluster.Nodes[1], StopKind.Termination).Granted);
-        Assert.False(Ask(cluster.Nodes[2], StopKind.Shutdown).Granted);
+        Assert.True(Ask(cluster.Nodes[0], StopKind.Shutdown).IsGranted);
+        Assert.False(Ask(cluster.Nodes[1], StopKind.Termination).IsGranted);
+        Assert.False(Ask(cluster.Nodes[2], StopKind.Shutdown).IsGranted);
         Assert.Contains("n1", WaitReasonOf(cluster.Nodes[2]), StringComparison.Ordinal);
 
-        Assert.True(Ask(cluster.Nodes[1], StopKind.Shutdown).Granted);
-        Assert.True(Ask(cluster.Nodes[2], StopKind.Shutdown).Granted);
+        Assert.True(Ask(cluster.Nodes[1], StopKind.Shutdown).IsGranted);
+        Assert.True(Ask(cluster.Nodes[2], StopKind.Shutdown).IsGranted);
         Assert.Null(WaitReasonOf(cluster.Nodes[2]));
 
         static string? WaitReasonOf(ScriptedNode node) =>
@@ -75,21 +133,21 @@ public sealed class StopStories
     {
         cluster.WaitUntil("any node may stop", () => cluster.Nodes.All(node => node.View.Health.Spare == 2));
         var holder = cluster.Follower;
-        Assert.True(Ask(holder).Granted);
+        Assert.True(Ask(holder).IsGranted);
 
         cluster.CrashAndDetect(cluster.Leader);
         var other = cluster.AllBut(holder)[0];
         Assert.Equal(holder.Name, Ask(other).Holder);
 
-        cluster.Wait(StopPermits.Lifetime);
-        Assert.True(Ask(other).Granted);
+        cluster.Wait(MemberRecords.PermitLifetime);
+        Assert.True(Ask(other).IsGranted);
     });
 
     [Fact]
     public void A_restart_gets_none_of_the_exceptions_of_a_termination() => Story.Run(new ClusterShape(Nodes: 2), cluster =>
     {
-        Assert.False(Ask(cluster.Follower).Granted);
-        Assert.True(Ask(cluster.Follower, StopKind.Termination).Granted);
+        Assert.False(Ask(cluster.Follower).IsGranted);
+        Assert.True(Ask(cluster.Follower, StopKind.Termination).IsGranted);
     });
 
     [Fact]
@@ -101,7 +159,7 @@ public sealed class StopStories
         cluster.WaitUntil("all know of the full disk", () => cluster.Nodes.All(
             node => node.View.FindMember(full.Machine.Node)?.Standing == MemberStanding.DiskFull));
 
-        Assert.All(cluster.Nodes, node => Assert.Equal(node == full, Ask(node).Granted));
+        Assert.All(cluster.Nodes, node => Assert.Equal(node == full, Ask(node).IsGranted));
     });
 
     [Fact]
@@ -113,7 +171,7 @@ public sealed class StopStories
 
         cluster.CrashAndDetect(replicas[0]);
 
-        Assert.False(Ask(replicas[1]).Granted);
+        Assert.False(Ask(replicas[1]).IsGranted);
     });
 
     [Fact]
@@ -149,7 +207,7 @@ public sealed class StopStories
             Assert.InRange(set.Cluster.Running.Count(node => node.Process is { Views.WasReady: true, IsStopping: false }), 2, 3);
             return !set.Pods.Any(pod => pod.IsTerminating);
         });
-        Assert.True(set.Cluster.Now - began < StopPermits.Lifetime / 2, "the first pod has not returned its permit");
+        Assert.True(set.Cluster.Now - began < MemberRecords.PermitLifetime / 2, "the first pod has not returned its permit");
     });
 
     [Fact]
@@ -158,12 +216,13 @@ public sealed class StopStories
         set.Cluster.WaitUntil("any node may stop", () => set.Wanted.All(pod => pod.Node.View.Health.Spare == 1));
         Ask(set.First, StopKind.Termination);
         set.Cluster.Wait(TimeSpan.FromSeconds(2));
-        Assert.True(Ask(set.First, StopKind.Termination).Granted);
+        Assert.True(Ask(set.First, StopKind.Termination).IsGranted);
 
-        for (var round = 0; round < 40; round++)
+        var end = set.Cluster.Now + TimeSpan.FromSeconds(40);
+        while (set.Cluster.Now < end)
         {
             set.Cluster.Wait(TimeSpan.FromSeconds(1));
-            Assert.All(set.Wanted[1..], pod => Assert.False(Ask(pod.Node, StopKind.Termination).Granted));
+            Assert.All(set.Wanted[1..], pod => Assert.False(Ask(pod.Node, StopKind.Termination).IsGranted));
         }
     });
 
@@ -216,6 +275,8 @@ public sealed class StopStories
         Assert.All(set.Pods, pod => Assert.Equal("1", pod.Node.GetWhenServed("a")));
     });
 
-    private static StopPermitModel Ask(ScriptedNode node, StopKind kind = StopKind.Restart) =>
+    private static string[] MayStop(ScriptedNode node) => [.. node.View.EvaluateAll().MayStop.Select(member => member.Name)];
+
+    private static StopAnswer Ask(ScriptedNode node, StopKind kind = StopKind.Restart) =>
         node.Call("a permit", services => services.Operations.Stops.AskAsync(kind));
 }

@@ -85,6 +85,12 @@ internal sealed record AnnounceStop
     public static readonly AnnounceStop Instance = new();
 }
 
+/// <summary>Takes back an <see cref="AnnounceStop"/>.</summary>
+internal sealed record CancelStop
+{
+    public static readonly CancelStop Instance = new();
+}
+
 /// <summary>The handover has ended. Either another node now leads and serves this node's clients, or no node took over in time.</summary>
 internal sealed record LeadershipHandedOver
 {

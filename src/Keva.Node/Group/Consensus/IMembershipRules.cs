@@ -42,6 +42,8 @@ internal interface IOrderlyStop
 
     void Announce(TimeSpan now);
 
+    void Cancel();
+
     /// <param name="peers">The nodes of this cluster known through gossip.</param>
     /// <param name="timeLimit">How long the node has for its whole stop. Half of that time is kept for the leadership.</param>
     void Begin(IReadOnlyList<GossipPeer> peers, TimeSpan timeLimit, TimeSpan now);

@@ -3,12 +3,9 @@ using Keva.Node.Base;
 using Keva.Node.Configuration;
 using Keva.Node.Contracts;
 using Keva.Node.Contracts.Messages;
-using Keva.Node.Dispatch;
-using Keva.Node.Gateway;
 using Keva.Node.Gossip;
 using Keva.Node.Health;
 using Keva.Node.Membership;
-using Keva.Node.Membership.Removals;
 using Keva.Node.Membership.Stops;
 using Keva.Node.Recovery.Unattended;
 using Keva.Node.Telemetry.Warnings;
@@ -17,8 +14,9 @@ using Keva.Store.Spaces;
 namespace Keva.Node.Hosting.Reconciling;
 
 /// <summary>
-/// Does what an operator would otherwise do by hand: it removes surplus members, recovers a lost cluster, registers the first tokens, and
-/// returns the stop permit after a restart. Each pass looks only at the present state, so any node can continue another node's work.
+/// Does what an operator would otherwise do by hand: it passes the desired members on to the leader, recovers a lost cluster, registers the
+/// first tokens, and returns the stop permit after a restart. Each pass looks only at the present state, so any node can continue another
+/// node's work.
 /// </summary>
 internal sealed class Reconciler(ReconcilerSetup setup)
 {
@@ -30,13 +28,8 @@ internal sealed class Reconciler(ReconcilerSetup setup)
     // Longer than an election.
     private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(5);
 
-    // A restart, or a desired state that arrives late, needs no warning.
-    private static readonly TimeSpan ScalingPatience = TimeSpan.FromMinutes(2);
-
     // The time in which an orchestrator starts all nodes of a new cluster.
     private static readonly TimeSpan FormationPatience = TimeSpan.FromSeconds(30);
-
-    private static readonly TimeSpan RemovalTimeout = TimeSpan.FromMinutes(1);
 
     private readonly ClusterViewHolder views = setup.Operations.Views;
     private readonly StopPermits stops = setup.Operations.Stops;
@@ -47,15 +40,12 @@ internal sealed class Reconciler(ReconcilerSetup setup)
     };
 
     // Null if the node has no desired state.
-    private readonly NumberedNames? names = setup.Membership.DesiredStateFile is "" ? null : NumberedNames.Of(setup.Membership.Founders);
+    private readonly NumberedNames? names = setup.Membership.Names;
+    private readonly MemberCount? members = setup.Membership.Names is { } counted ? new MemberCount(setup, counted) : null;
 
     private long ledAt = setup.Clock.GetTimestamp();
-    private long scaledAt = setup.Clock.GetTimestamp();
     private bool hasReturnedPermit;
     private string? lastText;
-
-    // When this leader first found a member to remove while members asked to stop; null once nobody asks.
-    private long? removingSince;
 
     // The latest verdict, and in how many rounds in a row it was reached.
     private (string? Reason, int Count) verdicts;
@@ -101,9 +91,12 @@ internal sealed class Reconciler(ReconcilerSetup setup)
         }
 
         var (desired, mistake) = ReadDesiredState();
+        if (members is not null && mistake is null)
+        {
+            await members.PublishAsync(desired.Members);
+        }
+
         var view = views.Current;
-        stops.DesiredMembers = desired.Members;
-        stops.Names = names;
         var expected = names?.Take(Math.Max(desired.Members, setup.Membership.Founders.Length)) ?? [];
         if (!view.Leader.IsNone)
         {
@@ -111,15 +104,10 @@ internal sealed class Reconciler(ReconcilerSetup setup)
             Losses.Withdraw();
             verdicts = default;
             var leads = view.Leader == view.Self && view.IsReady;
-            if (!leads)
-            {
-                scaledAt = ledAt;
-                removingSince = null;
-            }
-
             var obstacle = await Completion.ContinueAsync(desired, expected, leads);
-            var difference = leads ? await LeadAsync(desired) : null;
-            Report(mistake ?? obstacle ?? difference);
+            var difference = members is null ? null : await members.CheckAsync(desired.Members, leads);
+            var idleOrder = leads ? FindIdleOrder(desired) : null;
+            Report(mistake ?? obstacle ?? idleOrder ?? difference);
             return null;
         }
 
@@ -216,19 +204,13 @@ internal sealed class Reconciler(ReconcilerSetup setup)
         }
     }
 
-    private async Task<Finding?> LeadAsync(DesiredState desired)
+    private Finding? FindIdleOrder(DesiredState desired)
     {
-        Finding? difference = null;
-        if (names is not null)
-        {
-            difference = await ScaleAsync(new Scaling(views.Current, names, desired.Members), desired.Members);
-        }
-
         var view = views.Current;
         var isIdleOrder = desired.Lost == view.ClusterId && (desired.StartsEmpty || view.EvaluateSpaces().All(IsWhole));
         if (!isIdleOrder)
         {
-            return difference;
+            return null;
         }
 
         return new Finding(
@@ -236,80 +218,5 @@ internal sealed class Reconciler(ReconcilerSetup setup)
             "Remove recover, abandon and source from the desired state. Otherwise the nodes act on them after the next loss.");
 
         static bool IsWhole(SpaceHealth space) => space is { HasMajority: true, IsRestoring: false };
-    }
-
-    private async Task<Finding?> ScaleAsync(Scaling scaling, int wanted)
-    {
-        KevaFailure? refusal = null;
-        var records = await stops.ReadAsync(ReadConsistency.Stale);
-        if (records is not null)
-        {
-            if (scaling.FindSuccessor(records.Terminating) is { } successor)
-            {
-                var failure = await setup.Operations.Members.TransferAsync(successor);
-                if (failure is null)
-                {
-                    return null;
-                }
-            }
-
-            refusal = await RemoveSurplusAsync(scaling, records, wanted);
-        }
-
-        var difference = scaling.FindDifference(refusal);
-        if (difference is null)
-        {
-            scaledAt = setup.Clock.GetTimestamp();
-        }
-
-        return setup.Clock.GetElapsedTime(scaledAt) >= ScalingPatience ? difference : null;
-    }
-
-    /// <summary>Removes at most one member. Returns why the last attempt has failed, if it was refused.</summary>
-    private async Task<KevaFailure?> RemoveSurplusAsync(Scaling scaling, StopRecords records, int wanted)
-    {
-        // Kubernetes does not update the files of a terminating pod. An old number would remove members from a cluster that only stops.
-        if (records.Requests.ContainsKey(views.Current.SelfName))
-        {
-            return null;
-        }
-
-        if (records.Requests.Count == 0)
-        {
-            removingSince = null;
-        }
-
-        KevaFailure? refusal = null;
-        foreach (var removal in scaling.FindRemovals(records.Terminating))
-        {
-            if (records.Requests.Count > 0)
-            {
-                await stops.AnnounceMembersAsync(wanted);
-
-                // The leader's own request may be on its way.
-                removingSince ??= setup.Clock.GetTimestamp();
-                if (setup.Clock.GetElapsedTime(removingSince.Value) < PodTermination.RequestSpread)
-                {
-                    return null;
-                }
-            }
-
-            var request = removal with { IsUnattended = true };
-            var remove = () => setup.Operations.NodeActor.AskWithinAsync<RemovalEnded>(request, RemovalTimeout, setup.Clock);
-            var ended = removal.OnlyIfFailed ? await remove() : await stops.GuardRemovalAsync(removal.Name!, remove);
-            if (ended is { Failure: null })
-            {
-                ReconcilerLog.Removed(setup.Logger, removal.Name, wanted);
-            }
-
-            // Try the next member only if this removal would put the quorum at risk.
-            refusal = ended?.Failure;
-            if (refusal is not { Error: KevaError.QuorumAtRisk })
-            {
-                break;
-            }
-        }
-
-        return refusal;
     }
 }

@@ -11,9 +11,6 @@ internal static partial class ReconcilerLog
     [LoggerMessage(3300, LogLevel.Warning, "This node stops for a moment, and {Step}")]
     public static partial void StepChosen(ILogger logger, RecoveryStep step);
 
-    [LoggerMessage(3301, LogLevel.Information, "Removed {Member}, because the desired state has members = {Members}")]
-    public static partial void Removed(ILogger logger, string? member, int members);
-
     [LoggerMessage(3302, LogLevel.Information, "Registered the tokens of security.first-tokens")]
     public static partial void TokensRegistered(ILogger logger);
 

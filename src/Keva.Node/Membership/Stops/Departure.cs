@@ -8,8 +8,8 @@ using Keva.Node.Membership.Removals;
 namespace Keva.Node.Membership.Stops;
 
 /// <summary>
-/// Lets a stopping node leave its cluster. The node takes the stop permit, moves its replicas away, and has itself removed. If it cannot,
-/// it stays a member, so that it can start again with its data.
+/// Lets a stopping node leave its cluster. Once the leader has given it the stop permit, the node runs its removal, as
+/// <c>keva cluster leave</c> does. If it cannot, it stays a member, so that it can start again with its data.
 /// </summary>
 /// <param name="node">The parent of the node's actors.</param>
 internal sealed class Departure(IActorRef node, StopPermits permits, ClusterViewHolder views, TimeProvider clock)
@@ -63,24 +63,6 @@ internal sealed class Departure(IActorRef node, StopPermits permits, ClusterView
         }
     }
 
-    private static Obstacle? FindObstacle(ClusterView view, int minVoters)
-    {
-        if (view.Leader.IsNone)
-        {
-            return new Obstacle("this node knows no leader", Outlook.MayPass);
-        }
-
-        // The leader decides. This check only spares the node a useless move of its replicas.
-        var voters = view.Members.Where(member => member.Role != MemberRole.Learner).ToArray();
-        if (voters.Length <= Math.Max(minVoters, 1) && voters.Any(voter => voter.Id == view.Self))
-        {
-            var mayGetSuccessor = view.Members.Any(member => member is { Role: MemberRole.Learner, Status: not MemberStatus.Failed });
-            return new Obstacle("too few voters would remain", mayGetSuccessor ? Outlook.MayPass : Outlook.Stays);
-        }
-
-        return null;
-    }
-
     private async Task<Obstacle?> TryAsync(RemoveMember request, TimeSpan timeLimit)
     {
         var view = views.Current;
@@ -95,15 +77,27 @@ internal sealed class Departure(IActorRef node, StopPermits permits, ClusterView
             return ObstacleOf(await RemoveAsync());
         }
 
-        return FindObstacle(view, request.MinVoters)
-            ?? ObstacleOf(await permits.GuardRemovalAsync(view.SelfName, RemoveAsync, isStopping: true));
+        if (view.Leader.IsNone)
+        {
+            return new Obstacle("this node knows no leader", Outlook.MayPass);
+        }
+
+        var answer = await permits.AskToLeaveAsync(request.MinVoters);
+        return answer.IsGranted ? ObstacleOf(await RemoveAsync()) : ObstacleOf(answer);
 
         Task<RemovalEnded?> RemoveAsync() => node.AskWithinAsync<RemovalEnded>(request, timeLimit, clock);
     }
 
+    private static Obstacle ObstacleOf(StopAnswer refusal) => refusal switch
+    {
+        { Outcome: StopOutcome.Stay } => new Obstacle(refusal.Reason, Outlook.Stays),
+        { Holder: not null } or { Outcome: StopOutcome.Unanswered } => new Obstacle(refusal.Reason, Outlook.Passes),
+        _ => new Obstacle(refusal.Reason, Outlook.MayPass),
+    };
+
     private static Obstacle? ObstacleOf(RemovalEnded? ended) => ended switch
     {
-        null => new Obstacle("this node got no stop permit in time", Outlook.Passes),
+        null => new Obstacle("the removal has not ended in time", Outlook.Passes),
         { Failure: null } => null,
         { Failure: { Error: KevaError.ChangeUnderWay } failure } => new Obstacle(failure.Progress ?? failure.Message, Outlook.Passes),
         { Failure: { } failure } => new Obstacle(failure.Message, Outlook.MayPass, failure.Error == KevaError.OutcomeUnknown),

@@ -1,71 +1,96 @@
+using System.Globalization;
 using Keva.Node.Configuration;
 using Keva.Node.Gateway;
+using Keva.Node.Health;
 using Keva.Raft.Messages;
 
 namespace Keva.Node.Membership.Stops;
 
 /// <summary>
-/// Finds out why a pod of a StatefulSet terminates. An update, a smaller number of pods and an uninstall all look the same to the pod,
-/// because Kubernetes no longer updates its files. So the pod waits until the other pods show the difference.
+/// The part of the <see cref="StopPolicy"/> for a cluster with a desired state. It finds out why the pods of a StatefulSet terminate. An
+/// update, a smaller number of pods and an uninstall all begin with the same intent. So a pod waits until the other pods, or the desired
+/// number of members, show the difference.
 /// </summary>
-/// <param name="startedAt">When the supervisor first asked, in monotonic time.</param>
-internal sealed class PodTermination(NumberedNames names, TimeSpan startedAt)
+internal sealed class PodTermination(ClusterView view, MemberRecords records, NumberedNames names)
 {
-    /// <summary>Kubernetes ends several pods together, but their requests arrive one by one, within this time.</summary>
-    public static readonly TimeSpan RequestSpread = TimeSpan.FromSeconds(2);
+    /// <summary>Kubernetes ends several pods together, but their intents arrive one by one, within this time.</summary>
+    private static readonly TimeSpan IntentSpread = TimeSpan.FromSeconds(2);
 
-    private const int MinMembers = 3;
+    private bool AreAllEnding => view.Health.Members.All(IsEnding);
 
-    // Kubernetes updates the files of a running pod within this time.
-    private static readonly TimeSpan DesiredStateDelay = TimeSpan.FromSeconds(90);
-
-    // The time in which an updated pod answers again.
-    private static readonly TimeSpan RestartTime = TimeSpan.FromSeconds(30);
-
-    // Since when all running members have been terminating, and the revision from which their requests count.
-    private (TimeSpan At, long Revision)? allTerminate;
-
-    /// <summary>Whether this pod waits to see if the first pod returns.</summary>
-    public bool AwaitsFirstPod => allTerminate is not null;
-
-    /// <param name="since">Requests below this revision may stem from a pod that has restarted since.</param>
-    public void Observe(ClusterView view, StopRecords records, long since, TimeSpan now)
+    /// <summary>Returns null if the pod needs the ordinary permit.</summary>
+    /// <param name="isRemoving">Whether the leader is removing a member now.</param>
+    public StopAnswer? Answer(MemberView pod, TimeSpan waited, bool isRemoving)
     {
-        var revision = allTerminate?.Revision ?? since;
-        allTerminate = StopRules.IsShutdown(view, records, revision) ? (allTerminate?.At ?? now, revision) : null;
+        // If a cluster shrinks to its first pod while that pod is updated, all pods terminate, too. So the first pod stops first.
+        if (AreAllEnding && names.IndexOf(pod.Name) != 0)
+        {
+            return new StopAnswer(StopOutcome.AwaitFirstPod, $"{StopPolicy.AllAreStopping}, but {names.Take(1)[0]} may only be restarting");
+        }
+
+        if (waited < IntentSpread)
+        {
+            return StopAnswer.Wait($"{pod.Name} looks whether other members are stopping, too");
+        }
+
+        if (AreAllEnding && !isRemoving)
+        {
+            return new StopAnswer(StopOutcome.Stop, StopPolicy.AllAreStopping);
+        }
+
+        if (IsSurplus(pod))
+        {
+            return new StopAnswer(StopOutcome.AwaitRemoval, $"the leader has yet to remove {pod.Name}; see keva cluster status");
+        }
+
+        if (waited < IntentSpread + DesiredMembers.FileDelay && IsMissed(pod) && MayBeSurplus(pod))
+        {
+            var delay = DesiredMembers.FileDelay.TotalSeconds.ToString(CultureInfo.InvariantCulture);
+            return StopAnswer.Wait($"the desired state may have no place for {pod.Name}, and can take {delay} s to reach the leader");
+        }
+
+        return null;
     }
 
     /// <summary>
-    /// Whether this pod may stop because all pods do. If a cluster shrinks to its first pod while that pod is updated, all pods terminate,
-    /// too. So the first pod stops first, and the others stop only if it stays away.
+    /// The surplus members that are down or terminate, in the order of their removal. A member that runs and does not ask to stop always
+    /// stays. A cluster that stops as a whole keeps its members.
     /// </summary>
-    public bool IsShutdown(string self, TimeSpan now) =>
-        allTerminate is { At: var since } && (names.IndexOf(self) == 0 || now - since >= RestartTime);
-
-    /// <summary>Whether other pods may terminate, too, and have not asked yet.</summary>
-    public bool IsTooEarly(TimeSpan now) => now - startedAt < RequestSpread;
-
-    /// <summary>Whether the pod should stay until the leader knows the desired state, which may have no place for this pod.</summary>
-    /// <param name="isSurplus">Whether the pod's own desired state has no place for it.</param>
-    public bool AwaitsDesiredState(ClusterView view, StopRecords records, bool isSurplus, TimeSpan now)
+    public IEnumerable<MemberView> FindRemovable()
     {
-        if (now - startedAt >= DesiredStateDelay)
+        if (AreAllEnding)
         {
-            return false;
+            return [];
         }
 
-        var hasReplicas = view.EvaluateSpaces().Any(space => space.IsOn(view.Self));
-        var isVoter = view.Health.Members.Any(member => member.Id == view.Self && member.IsVoter);
-        var isMissed = hasReplicas || (isVoter && view.Health.Spare < 2);
-        return isSurplus || (isMissed && MayBeSurplus(view, records));
+        return view.Members
+            .Where(member => view.IsMember(member.Id) && IsSurplus(member))
+            .Where(member => member.Status == MemberStatus.Failed || HasTerminatedForAWhile(member))
+            .OrderByDescending(member => view.IsLeaving(member.Id))
+            .ThenByDescending(member => member.Status == MemberStatus.Failed)
+            .ThenBy(member => member.Id == view.Leader)
+            .ThenByDescending(member => names.IndexOf(member.Name));
     }
 
-    // A smaller number ends all pods from that number on, and a cluster has one member, or at least three.
-    private bool MayBeSurplus(ClusterView view, StopRecords records)
+    private bool IsSurplus(MemberView member) => records.Desired is { } desired && names.IsSurplus(member.Name, desired.Count);
+
+    private bool HasTerminatedForAWhile(MemberView member) =>
+        records.IntentOf(member.Name) is { Kind: StopKind.Termination or StopKind.Shutdown } intent && intent.Waited >= IntentSpread;
+
+    // A pod that has got the permit only restarts. Its intent outlives that restart for a moment.
+    private bool IsEnding(MemberHealth member) => member.Standing == MemberStanding.Silent
+        || records.IntentOf(member.Name) is { Kind: StopKind.Shutdown }
+            or { Kind: StopKind.Termination, Answer: null or { Outcome: not StopOutcome.Permit } };
+
+    private bool IsMissed(MemberView pod) =>
+        view.EvaluateSpaces().Any(space => space.IsOn(pod.Id)) || (pod.Role != MemberRole.Learner && view.Health.Spare < 2);
+
+    // A smaller number ends all pods from that number on, and a cluster has one member, or enough members to survive a failure.
+    private bool MayBeSurplus(MemberView pod)
     {
-        var own = names.IndexOf(view.SelfName) ?? 0;
-        var firstEnding = own >= MinMembers ? own : 1;
+        var own = names.IndexOf(pod.Name) ?? 0;
+        var firstEnding = own >= ClusterHealth.MinVoters ? own : 1;
         return own > 0 && view.Health.Members.Where(member => names.IndexOf(member.Name) >= firstEnding)
-            .All(member => member.Standing == MemberStanding.Silent || records.Requests.ContainsKey(member.Name));
+            .All(member => member.Standing == MemberStanding.Silent || records.IntentOf(member.Name)?.Kind == StopKind.Termination);
     }
 }

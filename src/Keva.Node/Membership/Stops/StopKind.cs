@@ -1,14 +1,17 @@
 namespace Keva.Node.Membership.Stops;
 
-/// <summary>What a supervisor that asks for the stop permit wants to do.</summary>
+/// <summary>Why a node asks for the stop permit. The log stores the numbers.</summary>
 internal enum StopKind
 {
     /// <summary>The supervisor stops the node only if the cluster can spare it.</summary>
-    Restart,
+    Restart = 0,
 
     /// <summary>The supervisor must stop the node in any case, so the node waits only if waiting can help.</summary>
-    Termination,
+    Termination = 1,
 
     /// <summary>Like a termination. If all running members ask for a shutdown, all may stop at once.</summary>
-    Shutdown,
+    Shutdown = 2,
+
+    /// <summary>The node has got SIGTERM, and wants to leave the cluster before it exits.</summary>
+    Leave = 3,
 }

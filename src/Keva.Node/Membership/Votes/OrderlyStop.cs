@@ -1,5 +1,6 @@
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Group.Consensus;
+using Keva.Node.Membership.Stops;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;
@@ -23,9 +24,6 @@ internal sealed class OrderlyStop(
     // The leader may give a learner a vote just before it hears of that learner's stop. The learner learns of that within this time.
     private static readonly TimeSpan RoundTrip = TimeSpan.FromMilliseconds(250);
 
-    // The supervisor of a node that has only announced its stop may change its mind.
-    private static readonly TimeSpan AnnouncementLifetime = TimeSpan.FromSeconds(15);
-
     private TimeSpan announcedUntil = TimeSpan.MinValue;
     private TimeSpan begunAt;
     private TimeSpan maxWait;
@@ -36,7 +34,10 @@ internal sealed class OrderlyStop(
 
     public bool IsAnnounced(TimeSpan now) => Core.DemotesVoters && (driver.IsStopping || now < announcedUntil);
 
-    public void Announce(TimeSpan now) => announcedUntil = now + AnnouncementLifetime;
+    // The supervisor of a node that has got the permit may change its mind.
+    public void Announce(TimeSpan now) => announcedUntil = now + MemberRecords.PermitLifetime;
+
+    public void Cancel() => announcedUntil = TimeSpan.MinValue;
 
     public void Begin(IReadOnlyList<GossipPeer> peers, TimeSpan timeLimit, TimeSpan now)
     {

@@ -62,7 +62,7 @@ internal sealed class OperatorServices
         };
         Changes = new ChangeSource(setup.Feeds, groups, Directory, Views, actors, clock);
         Followers = new FollowerRegistry(groups.Main, clock);
-        Stops = new StopPermits(groups.Main, setup.NodeActor, Views, setup.Readiness, clock);
+        Stops = new StopPermits(groups.Main, setup.NodeActor, Views, setup.Readiness, setup.Names, clock);
         Departure = new Departure(setup.NodeActor, Stops, Views, clock);
         Restore = new SpreadRestore(keys, groups, Layouts, Directory, clock);
         MissingKeys = new MissingKeysRestorer(keys, Directory, clock);

@@ -35,7 +35,8 @@ internal sealed class StopPermitEndpoint(StopPermits permits)
             return await CancelAsync(exchange);
         }
 
-        await exchange.SendJsonAsync(await permits.AskAsync(kind), ApiJson.Default.StopPermitModel);
+        var answer = await permits.AskAsync(kind);
+        await exchange.SendJsonAsync(new StopPermitModel(answer.IsGranted, answer.Reason, answer.Holder), ApiJson.Default.StopPermitModel);
         return null;
     }
 

@@ -41,6 +41,7 @@ namespace Keva.Store;
 /// ff 'r' 'm'                                                 only from release 1.3.0: the desired number of members; expires
 /// ff 'r' 's'                                                 the stop permit: the name of the member that may stop; expires
 /// ff 'r' 's' | name                                          only from release 1.3.0: a member waits to stop; expires
+/// ff 'r' 'v'                                                 the members in the order of their first vote, uint64 each
 /// ff 't'                                                     the last term, int64, in which the store renewed all sessions
 /// ff 'u'                                                     only the memory limits the number of sessions; no value
 /// ff 'v'                                                     the command version that a user has just asked for, uint16
@@ -90,6 +91,7 @@ internal static class SystemKeys
     internal static readonly ReadOnlyMemory<byte> DesiredMembersAreRecent = new byte[] { Mark, (byte)'r', (byte)'d', (byte)'r' };
     internal static readonly ReadOnlyMemory<byte> StopIntents = new byte[] { Mark, (byte)'r', (byte)'i' };
     internal static readonly ReadOnlyMemory<byte> StopPermit = new byte[] { Mark, (byte)'r', (byte)'s' };
+    internal static readonly ReadOnlyMemory<byte> VoteOrder = new byte[] { Mark, (byte)'r', (byte)'v' };
     internal static readonly ReadOnlyMemory<byte> Layout = new byte[] { Mark, (byte)'l' };
 
     internal static readonly ReadOnlyMemory<byte> Changes = new byte[] { Mark, (byte)'h' };

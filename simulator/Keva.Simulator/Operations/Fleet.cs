@@ -24,6 +24,7 @@ internal sealed class Fleet
         Faults = new FleetFaults(cluster, this, random.Fork());
         Majorities = new MajorityRule(cluster, Faults);
         WantedPods = new WantedPodsRule(cluster);
+        KeptVotes = new KeptVotesRule(cluster, this);
         Operator = new FleetOperator(cluster, this, revive, random.Fork());
         cluster.SeedList = () => Wanted.Select(node => node.Machine);
     }
@@ -39,6 +40,8 @@ internal sealed class Fleet
     public MajorityRule Majorities { get; }
 
     public WantedPodsRule WantedPods { get; }
+
+    public KeptVotesRule KeptVotes { get; }
 
     public FleetOperator Operator { get; }
 

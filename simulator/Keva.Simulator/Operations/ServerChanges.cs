@@ -24,16 +24,16 @@ internal sealed class ServerChanges(SimulatedCluster cluster, OperationsPlan pla
         change();
     }
 
-    private void RestartInTurn()
+    private void RestartInTurn() => fleet.KeptVotes.Around(() =>
     {
         foreach (var node in fleet.Shuffle(fleet.Wanted))
         {
             fleet.Restart([node], random.Pick([StopKind.Restart, StopKind.Termination]));
         }
-    }
+    });
 
     // Ansible runs a task on all hosts at once.
-    private void RestartTogether() => fleet.Restart(fleet.Wanted, StopKind.Termination);
+    private void RestartTogether() => fleet.KeptVotes.Around(() => fleet.Restart(fleet.Wanted, StopKind.Termination));
 
     private void StopAll() => fleet.ShutDown(random.Chance(0.5) ? fleet.Signal : node => node.Terminate(StopKind.Shutdown));
 

@@ -40,7 +40,7 @@ internal sealed class StatefulSetChanges(SimulatedCluster cluster, Fleet fleet, 
 
     public void MakeOne()
     {
-        var change = random.Pick<Action>([Update, Scale, ScaleAndUpdate, ShrinkToOne, ShrinkWithPodDown, DeleteSome, Reinstall]);
+        var change = random.Pick<Action>([OnlyUpdate, Scale, ScaleAndUpdate, ShrinkToOne, ShrinkWithPodDown, DeleteSome, Reinstall]);
         cluster.Log($"the supervisor begins: {change.Method.Name}");
         change();
     }
@@ -62,6 +62,8 @@ internal sealed class StatefulSetChanges(SimulatedCluster cluster, Fleet fleet, 
             fleet.Restart([pod], StopKind.Termination);
         }
     }
+
+    private void OnlyUpdate() => fleet.KeptVotes.Around(Update);
 
     private void Scale() => ScaleTo(random.Between(MinPods, MaxPods));
 
@@ -97,7 +99,7 @@ internal sealed class StatefulSetChanges(SimulatedCluster cluster, Fleet fleet, 
     private void DeleteSome()
     {
         var pods = fleet.Shuffle(fleet.Wanted);
-        fleet.Restart(pods[..random.Between(2, pods.Length - 1)], StopKind.Termination);
+        fleet.KeptVotes.Around(() => fleet.Restart(pods[..random.Between(2, pods.Length - 1)], StopKind.Termination));
     }
 
     private void Reinstall() => fleet.ShutDown(pod => pod.Terminate());

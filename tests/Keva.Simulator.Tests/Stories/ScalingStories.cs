@@ -204,13 +204,18 @@ public sealed class ScalingStories
         4,
         set =>
         {
-            set.Pods[0].Terminate();
-            set.WaitUntilWhole();
+            set.Pods[1].HeldUntil = TimeSpan.MaxValue;
+            set.Pods[1].Terminate();
+            set.Cluster.WaitUntil("n2 has stopped", () => !set.Pods[1].Node.IsRunning);
             Assert.True(set.First.Process.Core.Configuration.IsVoter(set.Pods[3].Node.Machine.Node));
-            set.Desire(3);
-            set.Cluster.Wait(TimeSpan.FromSeconds(2));
 
-            ScaleWhileWriting(set, 3, secondsLate: 0);
+            set.Desire(3);
+            set.Scale(3);
+
+            set.Cluster.WaitUntil("n4 has ended", () => !set.Pods[3].Node.IsRunning);
+            set.First.SetWhenServed("a", "1");
+            set.Pods[1].HeldUntil = TimeSpan.Zero;
+            set.WaitUntilWhole();
         },
         voters: 3);
 

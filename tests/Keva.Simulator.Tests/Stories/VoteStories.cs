@@ -1,6 +1,7 @@
 using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Node.Membership.Votes;
+using Keva.Raft;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Tests.Scripting;
 
@@ -102,6 +103,50 @@ public sealed class VoteStories
         }
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void After_a_rolling_restart_the_same_nodes_vote_and_need_no_learner(bool kills) => Story.Run(
+        WithOneLearner with { Joiners = 2 },
+        cluster =>
+        {
+            Array.ForEach(cluster.Joiners, node => node.Join(cluster.Nodes[0]));
+            cluster.WaitUntilReady();
+            cluster.Wait(TimeSpan.FromSeconds(1));
+            foreach (var node in cluster.Nodes)
+            {
+                Action end = kills ? node.Crash : node.Stop;
+                end();
+                cluster.WaitUntil($"{node} has lost its vote", () => !VotersOf(cluster).Contains(node.Machine.Node));
+                node.Start();
+                node.WaitUntilReady();
+            }
+
+            cluster.Wait(TimeSpan.FromSeconds(3));
+            cluster.Crash(cluster.Joiners);
+
+            Assert.Equal(cluster.Nodes.Select(node => node.Machine.Node).Order(), VotersOf(cluster));
+            cluster.Nodes[0].SetWhenServed("a", "1");
+        });
+
+    [Fact]
+    public void A_voter_gets_its_vote_back_although_all_nodes_have_restarted_since() => Story.Run(WithOneLearner, cluster =>
+    {
+        JoinLearner(cluster);
+        cluster.Wait(TimeSpan.FromSeconds(1));
+        var voter = cluster.Nodes[0];
+        voter.Stop();
+        var others = cluster.Running;
+        cluster.Crash(others);
+        cluster.Start(others);
+        cluster.WaitUntilReady();
+        Assert.DoesNotContain(voter.Machine.Node, VotersOf(cluster));
+
+        voter.Start();
+
+        cluster.WaitUntil("the founders vote", () => cluster.Nodes.All(node => VotersOf(cluster).Contains(node.Machine.Node)));
+    });
+
     [Fact]
     public void Status_explains_a_lost_vote_and_says_how_to_remove_the_member() => Story.Run(WithOneLearner, cluster =>
     {
@@ -148,6 +193,8 @@ public sealed class VoteStories
         Assert.Null(answers[0]);
         Assert.Null(asked.Process.Core.Configuration.Find(removed.Machine.Node));
     });
+
+    private static NodeId[] VotersOf(ScriptedCluster cluster) => [.. cluster.Simulated.Rules.Raft.Configurations.Committed!.Voters];
 
     private static ScriptedNode JoinLearner(ScriptedCluster cluster)
     {

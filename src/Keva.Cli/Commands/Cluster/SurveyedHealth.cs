@@ -54,7 +54,7 @@ internal static class SurveyedHealth
         return new ClusterHealth(members, [.. links], hasLeader);
     }
 
-    /// <summary>The serving members that the leader does not let stop. So status never allows a stop that the permit would refuse.</summary>
+    /// <summary>The serving members that the leader does not let stop. Status must allow no stop that the leader refuses.</summary>
     /// <param name="basis">The cluster as the leader sees it; if the leader does not answer, as another node sees it.</param>
     public static string[] KeptByLeader(ClusterModel basis, IReadOnlyList<ClusterModel> views)
     {

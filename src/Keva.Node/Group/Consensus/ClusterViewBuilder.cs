@@ -63,7 +63,7 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
             ("removes", change.Remove.Select(NameOf)),
             ("adds or moves", change.Put.Select(member => $"{member.Name} at {member.PeerAddress}")),
             ("promotes", change.Promote.Select(NameOf)),
-            ("takes the vote from the stopping or silent", change.Demote.Select(NameOf)),
+            ("takes the vote from", change.Demote.Select(NameOf)),
             ("raises the command version to", change.CommandVersion is { } version ? [$"{version}"] : []),
         }.Where(part => part.Names.Any()).Select(part => $"{part.Verb} {string.Join(", ", part.Names)}"));
 

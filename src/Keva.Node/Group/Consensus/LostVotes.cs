@@ -30,7 +30,7 @@ internal sealed class LostVotes
         foreach (var demoted in now.Learners.Where(before.IsVoter))
         {
             explanations[demoted] = successors.Length > 0 && previous.OutgoingVoters.Contains(demoted)
-                ? $"{NameOf(demoted)} was stopping or silent, so its vote went to {NameList.Join(successors, "or")}"
+                ? $"{NameOf(demoted)} was stopping, silent or only a stand-in, so its vote went to {NameList.Join(successors, "or")}"
                 : $"{NameOf(demoted)} was stopping, leaving or silent, so it gave up its vote";
         }
 

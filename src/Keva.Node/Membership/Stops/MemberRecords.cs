@@ -1,8 +1,10 @@
+using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Commands;
 
@@ -26,10 +28,13 @@ internal sealed record DesiredMembers(int Count, long Revision, bool IsRecent)
 /// <param name="Desired">Null until a node with a desired state has written its number.</param>
 internal sealed record MemberRecords(string? Holder, long PermitRevision, IReadOnlyList<MemberIntent> Intents, DesiredMembers? Desired)
 {
-    /// <summary>A node returns the permit when it serves again. Otherwise the permit expires, and by then the node counts as down.</summary>
+    /// <summary>A node returns the permit when it serves again. If the permit expires, the node counts as down by then.</summary>
     public static readonly TimeSpan PermitLifetime = TimeSpan.FromMinutes(1);
 
     public static readonly KeyRange Range = new() { Prefix = SystemKeys.ClusterRecords, WithValues = true };
+
+    /// <summary>The members in the order in which they first got a vote.</summary>
+    public IReadOnlyList<NodeId> VoteOrder { get; init; } = [];
 
     /// <summary>Returns null if the records cannot be read.</summary>
     /// <param name="main">Group 0.</param>
@@ -50,15 +55,30 @@ internal sealed record MemberRecords(string? Holder, long PermitRevision, IReadO
         }
 
         MemberIntent[] intents = [.. keys.Where(key => key.Key.Span.StartsWith(SystemKeys.StopIntents.Span)).Select(ReadIntent)];
-        return Find(SystemKeys.StopPermit) is { } permit
-            ? new MemberRecords(Encoding.UTF8.GetString(permit.Value.Span), permit.ModRevision, intents, desired)
-            : new MemberRecords(Holder: null, PermitRevision: 0, intents, desired);
+        var permit = Find(SystemKeys.StopPermit);
+        var holder = permit is null ? null : Encoding.UTF8.GetString(permit.Value.Value.Span);
+        var ids = Find(SystemKeys.VoteOrder)?.Value.ToArray().Chunk(sizeof(ulong)) ?? [];
+        return new MemberRecords(holder, permit?.ModRevision ?? 0, intents, desired)
+        {
+            VoteOrder = [.. ids.Select(id => new NodeId(BinaryPrimitives.ReadUInt64BigEndian(id)))],
+        };
 
         ListedKey? Find(ReadOnlyMemory<byte> wanted) =>
             keys.Where(key => key.Key.Span.SequenceEqual(wanted.Span)).Cast<ListedKey?>().FirstOrDefault();
     }
 
     public static Transaction ToAsk(string member, StopIntent intent) => Transaction.Of(SetIntent(member, intent));
+
+    public static Transaction ToOrderVotes(IReadOnlyList<NodeId> members)
+    {
+        var ids = new byte[members.Count * sizeof(ulong)];
+        for (var i = 0; i < members.Count; i++)
+        {
+            BinaryPrimitives.WriteUInt64BigEndian(ids.AsSpan(i * sizeof(ulong)), members[i].Value);
+        }
+
+        return Transaction.Of(TransactionStep.Set(SystemKeys.VoteOrder, ids));
+    }
 
     public StopIntent? IntentOf(string member) => Intents.FirstOrDefault(one => one.Member == member)?.Intent;
 

@@ -4,6 +4,7 @@ using Keva.Node.Contracts;
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Membership.Removals;
+using Keva.Node.Membership.Votes;
 using Keva.Raft;
 using Keva.Store.Commands;
 using Microsoft.Extensions.Logging;
@@ -15,7 +16,7 @@ namespace Keva.Node.Membership.Stops;
 /// <param name="Store">The store actor of group 0.</param>
 /// <param name="Gateway">The gateway of group 0.</param>
 internal sealed record StopArbiterSetup(
-    MembershipSettings Settings, ClusterViewHolder Views, IActorRef Store, IActorRef Gateway, ILogger Logger);
+    MembershipSettings Settings, ClusterViewHolder Views, IActorRef Store, IActorRef Gateway, VoteOrder Votes, ILogger Logger);
 
 /// <summary>Asks how the last removal of a surplus member has ended. The answer is a <see cref="RemovalEnded"/>.</summary>
 internal sealed record GetLastRemoval
@@ -78,6 +79,7 @@ internal sealed class StopArbiterActor(StopArbiterSetup setup) : UntypedActor, I
     {
         var view = setup.Views.Current;
         desiredMembers = records.Desired?.Count ?? 0;
+        setup.Votes.Members = records.VoteOrder;
         switch (Decides(view) ? new StopPolicy(view, records, setup.Settings, removal).Next() : null)
         {
             case StopAction.Answer answer:
@@ -93,6 +95,9 @@ internal sealed class StopArbiterActor(StopArbiterSetup setup) : UntypedActor, I
                 break;
             case StopAction.ReturnPermit:
                 Write(records.ToReturnPermit(), view);
+                break;
+            case StopAction.OrderVotes order:
+                Write(MemberRecords.ToOrderVotes(order.Members), view);
                 break;
             default:
                 removal = removal.Member is null ? RemovalProgress.None : removal;

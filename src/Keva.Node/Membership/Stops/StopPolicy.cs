@@ -1,6 +1,7 @@
 using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Node.Membership.Removals;
+using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Store.Spaces;
 
@@ -19,6 +20,9 @@ internal closed record StopAction
 
     /// <summary>Takes the permit from a member that could not be removed.</summary>
     public sealed record ReturnPermit : StopAction;
+
+    /// <summary>Records who has had a vote, so that a member gets its vote back after a restart.</summary>
+    public sealed record OrderVotes(IReadOnlyList<NodeId> Members) : StopAction;
 }
 
 /// <summary>The leader's removals of surplus members.</summary>
@@ -50,7 +54,12 @@ internal sealed class StopPolicy(ClusterView view, MemberRecords records, Member
             .Where(asked => Leads || asked.Member == view.SelfName)
             .Where(asked => asked.Intent.Answer is null && Find(asked.Member) is { Standing: not MemberStanding.Silent })
             .MinBy(asked => asked.Revision);
-        return unanswered is null ? NextRemoval() : new StopAction.Answer(unanswered, AnswerTo(unanswered));
+        if (unanswered is not null)
+        {
+            return new StopAction.Answer(unanswered, AnswerTo(unanswered));
+        }
+
+        return Leads ? NextRemoval() ?? OrderVotes() : null;
     }
 
     private MemberView? Find(string? name) => view.Members.FirstOrDefault(member => member.Name == name && view.IsMember(member.Id));
@@ -71,7 +80,8 @@ internal sealed class StopPolicy(ClusterView view, MemberRecords records, Member
             return new StopAnswer(StopOutcome.Stop, AllAreStopping);
         }
 
-        if (intent.Kind == StopKind.Termination && pods?.Answer(member, intent.Waited, isRemoving: removal.Member is not null) is { } answer)
+        var isRemoving = removal.Member is not null;
+        if (intent.Kind == StopKind.Termination && pods?.Answer(member, intent.Waited, isRemoving) is { } answer)
         {
             return answer;
         }
@@ -122,7 +132,7 @@ internal sealed class StopPolicy(ClusterView view, MemberRecords records, Member
 
     private StopAction? NextRemoval()
     {
-        if (!Leads || pods is null || removal.Member is not null)
+        if (pods is null || removal.Member is not null)
         {
             return null;
         }
@@ -148,5 +158,18 @@ internal sealed class StopPolicy(ClusterView view, MemberRecords records, Member
             AcceptsFewerReplicas = true,
             IsUnattended = true,
         });
+    }
+
+    private StopAction.OrderVotes? OrderVotes()
+    {
+        // If all members may vote, a returning member finds a vacancy.
+        if (view.Health.Members.Count <= settings.Voters)
+        {
+            return null;
+        }
+
+        var voters = view.Health.Members.Where(member => member.IsVoter).Select(member => member.Id);
+        NodeId[] order = [.. records.VoteOrder.Union(voters).Where(view.IsMember)];
+        return order.SequenceEqual(records.VoteOrder) ? null : new StopAction.OrderVotes(order);
     }
 }

@@ -20,7 +20,8 @@ namespace Keva.Node.Membership.Votes;
 /// <param name="self">This node.</param>
 /// <param name="downAfter">How long a node may be without contact before its application's actors are considered dead.</param>
 internal sealed class Autopilot(
-    RaftDriver driver, VersionFloor floor, MembershipSettings settings, NodeId self, MemberFacts facts, TimeSpan downAfter) : IAutopilot
+    RaftDriver driver, VersionFloor floor, MembershipSettings settings, NodeId self, MemberFacts facts, VoteOrder votes, TimeSpan downAfter)
+    : IAutopilot
 {
     private readonly MembershipPolicy members = new(settings, self);
     private readonly ActorClusterPolicy actorSystems = new(downAfter);
@@ -79,6 +80,7 @@ internal sealed class Autopilot(
         var state = new AutopilotState(core.Configuration, core.Log.LastIndex, candidates, followers, connected.ContainsKey, facts, now)
         {
             Zones = zones,
+            VoteOrder = votes.Members,
             CanMoveVotes = core.DemotesVoters,
         };
         if (members.Next(state) is { } change && driver.ChangeConfiguration(change, out _) == ConfigurationRefusal.None)

@@ -28,8 +28,9 @@ internal sealed class LearnerPromotion(int wantedVoters, IReadOnlyList<string> l
         }
     }
 
-    /// <summary>The learners that could vote now.</summary>
-    public List<NodeId> FindReady(AutopilotState state) => [.. state.Configuration.Learners.Where(learner => IsReady(state, learner))];
+    /// <summary>The learners that could vote now. Former voters come first.</summary>
+    public List<NodeId> FindReady(AutopilotState state) =>
+        [.. state.Configuration.Learners.Where(learner => IsReady(state, learner)).OrderBy(state.RankOf)];
 
     public ConfigurationChange? Next(AutopilotState state)
     {

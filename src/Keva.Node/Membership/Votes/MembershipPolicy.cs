@@ -31,6 +31,12 @@ internal sealed record AutopilotState(
     /// <summary>The zones that gossip has reported, also of members that it has forgotten since.</summary>
     public IReadOnlyDictionary<NodeId, string> Zones { get; init; } = ImmutableDictionary<NodeId, string>.Empty;
 
+    /// <summary>The members in the order in which they first got a vote.</summary>
+    public IReadOnlyList<NodeId> VoteOrder { get; init; } = [];
+
+    /// <summary>The position in the <see cref="VoteOrder"/>. A member that has never had a vote comes last.</summary>
+    public int RankOf(NodeId member) => VoteOrder.TakeWhile(earlier => earlier != member).Count();
+
     /// <summary>The zone of a node; empty if the node has none, and null if its zone is not known.</summary>
     public string? FindZone(NodeId node) => Peers.FirstOrDefault(peer => peer.Node == node)?.Zone ?? Zones.GetValueOrDefault(node);
 
@@ -122,10 +128,19 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
         return moved.IsEmpty ? null : new ConfigurationChange(moved, [], []);
     }
 
-    // While a voter is away, a learner replaces that voter, and adds no vote. Otherwise each step of a rollout would raise the quorum.
-    private ConfigurationChange? ChangeVotes(AutopilotState state) => state.CanMoveVotes && succession.IsAnyVoterAway(state)
-        ? succession.Next(state, promotion.FindReady(state))
-        : promotion.Next(state);
+    private ConfigurationChange? ChangeVotes(AutopilotState state)
+    {
+        if (!state.CanMoveVotes)
+        {
+            return promotion.Next(state);
+        }
+
+        // While a voter is away, a learner replaces that voter, and adds no vote. Otherwise each step of a rollout would raise the quorum.
+        var ready = promotion.FindReady(state);
+        return succession.IsAnyVoterAway(state)
+            ? succession.Next(state, ready)
+            : promotion.Next(state) ?? succession.GiveBack(state, ready);
+    }
 
     private ConfigurationChange? RemoveDeadMembers(AutopilotState state)
     {

@@ -6,7 +6,8 @@ namespace Keva.Node.Membership.Votes;
 
 /// <summary>
 /// Gives the votes of group 0 to the nodes that run. A ready learner takes the vote of a voter that stops or is silent, and that voter
-/// becomes a learner. Both happen in one joint change, because the cluster could lose its majority between two changes.
+/// becomes a learner. Both happen in one joint change, because the cluster could lose its majority between two changes. A former
+/// voter that returns gets its vote back in the same way.
 /// </summary>
 /// <param name="self">The leader.</param>
 internal sealed class VoteSuccession(MembershipSettings settings, NodeId self)
@@ -64,6 +65,25 @@ internal sealed class VoteSuccession(MembershipSettings settings, NodeId self)
         }
 
         return new ConfigurationChange([], [.. voters.Except(state.Configuration.Voters)], []) { Demote = [.. demoted] };
+    }
+
+    /// <summary>Gives a former voter the vote of a member that first voted later. Returns null if there is no such pair.</summary>
+    /// <param name="ready">The learners that have caught up.</param>
+    public ConfigurationChange? GiveBack(AutopilotState state, IReadOnlyList<NodeId> ready)
+    {
+        var voters = state.Configuration.Voters.ToList();
+        var back = ready.SelectMany(learner => voters.Select(voter => new Swap(voter, learner)))
+            .Where(swap => state.RankOf(swap.Learner) < state.RankOf(swap.Voter))
+            .Where(swap => !LeavesLeaderZones(state, swap) && !MakesZoneCritical(state, voters, swap))
+            .OrderByDescending(swap => IsInSameZone(state, swap))
+            .ThenByDescending(swap => state.RankOf(swap.Voter))
+            .FirstOrDefault();
+        if (back is null || !CanCommit(state, [.. voters.Except([back.Voter]), back.Learner]))
+        {
+            return null;
+        }
+
+        return new ConfigurationChange([], [back.Learner], []) { Demote = [back.Voter] };
     }
 
     private static int VotersIn(AutopilotState state, List<NodeId> voters, string zone) =>

@@ -244,5 +244,6 @@ public sealed class MembershipPolicyTests
         Next(configuration, TimeSpan.Zero, peers);
 
     private ConfigurationChange? Next(ClusterConfiguration configuration, TimeSpan now, params GossipPeer[] peers) =>
-        policy.Next(new AutopilotState(configuration, new LogIndex(1000), peers, followers, connected.Contains, OrdinaryMembers.Facts, now));
+        policy.Next(
+            new AutopilotState(configuration, new LogIndex(1000), peers, followers, connected.Contains, OrdinaryMembers.Facts, now));
 }

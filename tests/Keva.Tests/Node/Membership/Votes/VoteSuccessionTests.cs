@@ -94,7 +94,25 @@ public sealed class VoteSuccessionTests
     public void No_vote_moves_out_of_the_leader_zones(string members, string? change) =>
         Assert.Equal(change, Decide(members, ThreeVoters with { LeaderZones = ["a"] }));
 
-    private static string? Decide(string members, MembershipSettings settings, TimeSpan? after = null, bool canMoveVotes = true)
+    [Theory]
+    [InlineData("V V L V", "1234", "+3 -4")]
+    [InlineData("V V L V", "3241", "+3 -1")]
+    [InlineData("V V L V", "123", "+3 -4")]
+    [InlineData("V L L V V", "12345", "+2 -5")]
+    [InlineData("V V V L", "1234", null)]
+    [InlineData("V V L V", "", null)]
+    [InlineData("V V L< V", "1234", null)]
+    [InlineData("V V L! V", "1234", null)]
+    [InlineData("V V L? V", "1234", null)]
+    [InlineData("V V? L L V", "1245", "+4 -2")]
+    [InlineData("Va Vb Lc Vc", "1234", "+3 -4")]
+    [InlineData("Va Vb La Vc", "1234", null)]
+    public void A_former_voter_gets_its_vote_back_from_the_latest_voter(string members, string order, string? change) =>
+        Assert.Equal(change, Decide(members, ThreeVoters, order: order));
+
+    /// <param name="order">The positions of the members, in the order of their first vote.</param>
+    private static string? Decide(
+        string members, MembershipSettings settings, TimeSpan? after = null, bool canMoveVotes = true, string order = "")
     {
         var words = members.Split(' ').Index().ToDictionary(word => new NodeId((ulong)word.Index + 1), word => word.Item);
         var configuration = ClusterConfiguration.Create(
@@ -109,6 +127,7 @@ public sealed class VoteSuccessionTests
             TimeSpan.Zero)
         {
             CanMoveVotes = canMoveVotes,
+            VoteOrder = [.. order.Select(digit => new NodeId((ulong)(digit - '0')))],
         };
         var policy = new MembershipPolicy(settings, new NodeId(1));
         policy.Next(state);

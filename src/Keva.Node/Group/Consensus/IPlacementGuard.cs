@@ -11,7 +11,7 @@ namespace Keva.Node.Group.Consensus;
 /// </summary>
 internal interface IPlacementGuard
 {
-    /// <inheritdoc cref="AutopilotState.IsNeededBySpace"/>
+    /// <inheritdoc cref="MemberFacts.IsNeededBySpace"/>
     bool IsNeeded(RaftDriver leader, NodeId member);
 
     /// <summary>Why the leader must not begin the change that an operator has asked for; null if it may.</summary>

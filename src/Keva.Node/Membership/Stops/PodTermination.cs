@@ -63,9 +63,10 @@ internal sealed class PodTermination(ClusterView view, MemberRecords records, Nu
             return [];
         }
 
+        // The removal of a suspected member would wait until gossip confirms the failure. By then, the desired number may have risen.
         return view.Members
             .Where(member => view.IsMember(member.Id) && IsSurplus(member))
-            .Where(member => member.Status == MemberStatus.Failed || HasTerminatedForAWhile(member))
+            .Where(member => member.Status == MemberStatus.Failed ? !member.IsSuspected : HasTerminatedForAWhile(member))
             .OrderByDescending(member => view.IsLeaving(member.Id))
             .ThenByDescending(member => member.Status == MemberStatus.Failed)
             .ThenBy(member => member.Id == view.Leader)

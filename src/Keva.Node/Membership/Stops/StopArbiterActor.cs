@@ -96,6 +96,9 @@ internal sealed class StopArbiterActor(StopArbiterSetup setup) : UntypedActor, I
             case StopAction.ReturnPermit:
                 Write(records.ToReturnPermit(), view);
                 break;
+            case StopAction.Forget removed:
+                Write(records.ToWithdraw(removed.Member)!, view);
+                break;
             case StopAction.OrderVotes order:
                 Write(MemberRecords.ToOrderVotes(order.Members), view);
                 break;

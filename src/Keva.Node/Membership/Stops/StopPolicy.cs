@@ -21,6 +21,9 @@ internal closed record StopAction
     /// <summary>Takes the permit from a member that could not be removed.</summary>
     public sealed record ReturnPermit : StopAction;
 
+    /// <summary>Deletes the intent of a removed member. Otherwise that member would seem to terminate when it joins again.</summary>
+    public sealed record Forget(string Member) : StopAction;
+
     /// <summary>Records who has had a vote, so that a member gets its vote back after a restart.</summary>
     public sealed record OrderVotes(IReadOnlyList<NodeId> Members) : StopAction;
 }
@@ -59,7 +62,17 @@ internal sealed class StopPolicy(ClusterView view, MemberRecords records, Member
             return new StopAction.Answer(unanswered, AnswerTo(unanswered));
         }
 
-        return Leads ? NextRemoval() ?? OrderVotes() : null;
+        if (!Leads)
+        {
+            return null;
+        }
+
+        if (records.Intents.FirstOrDefault(asked => Find(asked.Member) is null) is { } outdated)
+        {
+            return new StopAction.Forget(outdated.Member);
+        }
+
+        return NextRemoval() ?? OrderVotes();
     }
 
     private MemberView? Find(string? name) => view.Members.FirstOrDefault(member => member.Name == name && view.IsMember(member.Id));

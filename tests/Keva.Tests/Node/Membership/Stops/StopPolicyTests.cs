@@ -53,6 +53,10 @@ public sealed class StopPolicyTests
         Assert.Null(Next(new ClusterHealthModel(3).Without(3).View, Servers, RecordsOf(("host3", Restart))));
 
     [Fact]
+    public void The_intent_of_a_removed_member_is_deleted() => Assert.Equal(
+        new StopAction.Forget("host4"), Next(new ClusterHealthModel(3).View, Pods, RecordsOf(("host4", Termination))));
+
+    [Fact]
     public void Under_a_leader_of_the_previous_release_a_node_answers_only_itself_and_removes_nobody()
     {
         var view = new ClusterHealthModel(5).Without(5).View with { Leader = Id(2) };

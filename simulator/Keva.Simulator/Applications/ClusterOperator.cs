@@ -160,7 +160,7 @@ internal sealed class ClusterOperator(ApplicationWorld world)
         Cluster.Log("all nodes are lost, and the backup is restored");
         Cluster.ChecksRules = false;
         Restore = new Restore(began, world.Now, Cluster.Running.Max(process => process.State?.Revision ?? 0));
-        new RepairOperator(Cluster, world.Terminal, backup, world.Random.Fork()) { Forgotten = [] }.RestoreCluster(first);
+        RepairOperator.RestoreCluster(Cluster, world.Terminal, first, backup, world.Random.Fork());
         Cluster.JoinTarget = first;
         foreach (var machine in Cluster.Machines.Skip(1))
         {

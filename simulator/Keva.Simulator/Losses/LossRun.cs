@@ -4,6 +4,7 @@ using Keva.Node.Backups.Files;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Recovery.Offline;
+using Keva.Node.Recovery.Repairs;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
@@ -17,7 +18,7 @@ namespace Keva.Simulator.Losses;
 /// <summary>
 /// A run in which a cluster gets a history, suffers a <see cref="LossScenario"/>, and then has its keys checked.
 /// </summary>
-internal sealed class LossRun
+internal sealed class LossRun : IRepairObserver
 {
     private const int KeysWithPrefix = 10;
     private const string SpacePrefix = "s/";
@@ -31,6 +32,7 @@ internal sealed class LossRun
     private readonly KeyLedger[] keys;
     private readonly LossChecker checker;
     private readonly LedgerClient client;
+    private readonly List<SimulatedMachine> forgotten = [];
     private byte[]? backup;
 
     // No client overwrites these keys, so they show how the repair has ended their round.
@@ -79,6 +81,20 @@ internal sealed class LossRun
             checker.CheckRestore(terminal.Run("reading the backup", FindRestoredRevisionAsync));
         }
     }
+
+    public void OnPlan(RepairPlan plan) => checker.OnPlan(plan);
+
+    public void OnPlanDone()
+    {
+        if (TryResumeWrites() && random.Chance(0.5))
+        {
+            Remember();
+        }
+    }
+
+    public void OnGivenUp(string group) => checker.OnGivenUp(group);
+
+    public void OnNeverFound(string node) => checker.OnNeverFound(node);
 
     private void Found()
     {
@@ -277,20 +293,8 @@ internal sealed class LossRun
 
     private void Repair(SimulatedMachine[] survivors)
     {
-        List<SimulatedMachine> forgotten = [.. survivors.Skip(1).Where(_ => plan.BeginsWithStaleNode || random.Chance(plan.ForgetRate))];
-        var repair = new RepairOperator(cluster, terminal, backup, random.Fork())
-        {
-            Checker = checker,
-            OnPlan = checker.OnPlan,
-            Forgotten = forgotten,
-            OnRound = () =>
-            {
-                if (TryResumeWrites() && random.Chance(0.5))
-                {
-                    Remember(forgotten);
-                }
-            },
-        };
+        forgotten.AddRange(survivors.Skip(1).Where(_ => plan.BeginsWithStaleNode || random.Chance(plan.ForgetRate)));
+        var repair = new RepairOperator(cluster, terminal, backup, forgotten, this, random.Fork());
         foreach (var machine in survivors.Except(forgotten).Where(_ => random.Chance(0.5)))
         {
             cluster.World.Execute(() => cluster.Start(machine));
@@ -303,7 +307,7 @@ internal sealed class LossRun
             TryResumeWrites();
             checker.CheckNumbers(Leader().Spaces.Table);
         }
-        while (Remember(forgotten));
+        while (Remember());
     }
 
     /// <summary>Clients return as soon as a node leads. They leave half of the keys alone, which show what the repair has kept.</summary>
@@ -320,7 +324,7 @@ internal sealed class LossRun
     }
 
     /// <summary>Lets the operator think of a forgotten survivor. Returns false if there is none.</summary>
-    private bool Remember(List<SimulatedMachine> forgotten)
+    private bool Remember()
     {
         if (forgotten is not [var late, ..])
         {

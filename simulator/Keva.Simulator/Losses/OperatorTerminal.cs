@@ -1,5 +1,8 @@
 using Keva.Node.Gateway;
 using Keva.Node.Membership.Removals;
+using Keva.Node.Recovery.Executor;
+using Keva.Node.Recovery.Repairs;
+using Keva.Node.Recovery.Replicas;
 using Keva.Node.Services.Operations;
 using Keva.Simulator.Actors;
 using Keva.Simulator.World;
@@ -47,6 +50,39 @@ internal sealed class OperatorTerminal(SimulatedCluster cluster)
         return failure is null;
     }
 
+    /// <summary>Runs a command's step in a cluster. Returns false if the cluster refuses.</summary>
+    public bool TryRepair(string what, Func<Task> step)
+    {
+        var refusal = Run(what, async () =>
+        {
+            try
+            {
+                await step();
+                return null;
+            }
+            catch (ClusterRecoveryException exception)
+            {
+                return exception.Message;
+            }
+        });
+        cluster.Log($"{what}: {refusal ?? "done"}");
+        return refusal is null;
+    }
+
+    /// <summary>Takes one step without a plan, as <c>keva space rebuild</c> does. Returns false if the cluster refuses.</summary>
+    public bool TryTake(RepairStep.InCluster step, SimulatedProcess node)
+    {
+        using var executor = CreateExecutor();
+        return TryRepair($"{step}", () => executor.TakeAsync(step, SimulatedOperatorMachine.ClusterOf(node), CancellationToken.None));
+    }
+
+    /// <summary>Takes one step without a plan, as <c>keva cluster recover</c> does.</summary>
+    public DirectoryOutcome Take(RepairStep.InDirectory step, SimulatedMachine machine)
+    {
+        using var executor = CreateExecutor();
+        return Run($"{step}", () => executor.TakeAsync(step, new SimulatedRepairDirectory(cluster, machine)));
+    }
+
     public KevaFailure? Remove(SimulatedProcess node, RemoveMember request)
     {
         var failure = Await<RemovalEnded>($"the removal of {request.Name}", done => node.Remove(request, done)).Failure;
@@ -56,6 +92,9 @@ internal sealed class OperatorTerminal(SimulatedCluster cluster)
 
     public void Await(string what, Func<bool> condition) => Require(
         cluster.World.RunUntil(condition, MaxWait), "procedures end", $"{what} within {MaxWait.TotalSeconds} s: {Describe()}");
+
+    private RepairExecutor CreateExecutor() => new(
+        RepairMode.ByHand, name => throw new FileNotFoundException(name.Place), () => (ulong)cluster.FeatureRandom.NextId(), Clock);
 
     private T Await<T>(string what, Action<Action<T>> begin)
     {

@@ -1,9 +1,8 @@
-using System.Globalization;
 using System.Text;
 using Keva.Api;
 using Keva.Node.Backups.Files;
 using Keva.Node.Contracts;
-using Keva.Node.Membership.Removals;
+using Keva.Node.Recovery.Executor;
 using Keva.Node.Recovery.Offline;
 using Keva.Node.Recovery.Repairs;
 using Keva.Node.Recovery.Replicas;
@@ -14,91 +13,139 @@ using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Losses;
 
+/// <summary>Watches an operator's repair.</summary>
+internal interface IRepairObserver
+{
+    /// <summary>The operator has read a plan, and begins to carry it out.</summary>
+    void OnPlan(RepairPlan plan);
+
+    /// <summary>The operator has carried out a whole plan.</summary>
+    void OnPlanDone();
+
+    /// <summary>The operator gives up the keys of a group, as a plan has offered.</summary>
+    void OnGivenUp(string group);
+
+    /// <summary>The operator will never find this survivor.</summary>
+    void OnNeverFound(string node);
+}
+
 /// <summary>
-/// Repeats <c>keva cluster repair</c>, and does what it says, until nothing needs a repair. Each step is the product's own code.
+/// Repeats <c>keva cluster repair</c>, and does what it says, until nothing needs a repair. The command is the product's
+/// <see cref="ClusterRepair"/>, so this class takes only the manual steps.
 /// </summary>
 /// <param name="backup">Null if there is no backup.</param>
-internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal terminal, byte[]? backup, SeededRandom random)
+/// <param name="forgotten">The stopped survivors that the operator does not think of.</param>
+internal sealed class RepairOperator(
+    SimulatedCluster cluster,
+    OperatorTerminal terminal,
+    byte[]? backup,
+    List<SimulatedMachine> forgotten,
+    IRepairObserver observer,
+    SeededRandom random)
 {
+    private const string BackupPath = "the backup";
+
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan SettleTimeout = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxStep = TimeSpan.FromMilliseconds(60);
-
-    private ClusterId recovered;
-    private SurvivingNode[] survivors = [];
-
-    /// <summary>The stopped survivors that the operator does not think of.</summary>
-    public required List<SimulatedMachine> Forgotten { private get; init; }
-
-    /// <summary>Called when the operator has read a plan, and begins to carry it out.</summary>
-    public Action<RepairPlan>? OnPlan { private get; init; }
-
-    /// <summary>Learns which keys and survivors the operator gives up.</summary>
-    public LossChecker? Checker { private get; init; }
-
-    /// <summary>Called after each plan that was carried out.</summary>
-    public Action? OnRound { private get; init; }
 
     // A script has no plan. Its operator neither prefers a backup nor interrupts a step.
     private LossPlan? Habits => cluster.Plan.Loss;
 
     private double InterruptionRate => Habits?.InterruptionRate ?? 0;
 
+    /// <summary><c>keva restore</c> on one machine, and a start. All other machines lose their data.</summary>
+    public static void RestoreCluster(
+        SimulatedCluster cluster, OperatorTerminal terminal, SimulatedMachine first, byte[] backup, SeededRandom random)
+    {
+        cluster.Situations.Count(Situation.ClusterRestored);
+        foreach (var machine in cluster.Machines)
+        {
+            cluster.World.Execute(() => cluster.Crash(machine));
+            machine.Wipe();
+        }
+
+        var self = new RestoredNode(first.Name, first.Node, new ClusterId((ulong)random.NextId()), terminal.Clock.GetUtcNow());
+        first.Identity.Current = terminal.Run("the restore", async () =>
+        {
+            using var file = new BackupReader(new MemoryStream(backup), BackupPath);
+            using var directory = new SimulatedDirectory(cluster, first);
+            var restore = new ClusterRestore(file, await file.BeginAsync(CancellationToken.None), self);
+            return await restore.WriteAsync(directory, progress: null, CancellationToken.None);
+        });
+        cluster.World.AdvanceBy(Pause);
+        Start(cluster, first, seed: null);
+    }
+
     public void Run()
     {
-        var (began, acted) = (cluster.World.Now, cluster.World.Now);
-        while (Plan() is { Plan.Steps.Count: > 0 } next)
+        var began = cluster.World.Now;
+        while (true)
         {
-            var steps = string.Join(", ", next.Plan.Steps.Select(Describe));
-            Require(cluster.World.Now - began < MaxWait, "a repair ends", $"the plan is still: {steps}");
-            if (!next.Plan.Steps.Any(step => step is RepairStep.Wait) || cluster.World.Now - acted > SettleTimeout)
+            SimulatedMachine[] known = [.. cluster.Machines.Except(forgotten)];
+            terminal.Await("the running nodes take requests", () => known.All(one => one.Process is null or { Gateway: not null }));
+            var machine = new SimulatedOperatorMachine(cluster, known, backup);
+            using var command = new ClusterRepair(RequestFor(known), machine, () => (ulong)random.NextId(), terminal.Clock);
+            var plan = terminal.Run("a plan", async () =>
             {
-                cluster.Log($"the operator takes the steps: {steps}");
-                cluster.Log(string.Join(", ", next.Plan.Sources.Select(source => $"'{source.Group}' from {source.Kind} {source.Node}")
-                    .Concat(next.Plan.Losses.Select(loss => $"{loss.Kind} '{loss.Group}' on {loss.Node}"))));
-                OnPlan?.Invoke(next.Plan);
-                CheckForeignBackup(next.Plan);
-                if (next.Plan.Steps.All(step => Take(step, next.Leader)))
-                {
-                    OnRound?.Invoke();
-                }
-
-                acted = cluster.World.Now;
+                await command.ReadDirectoriesAsync();
+                return await command.PlanAsync(CancellationToken.None);
+            });
+            if (plan.Steps.Count == 0)
+            {
+                return;
             }
 
-            cluster.World.AdvanceBy(PollInterval);
+            var steps = string.Join(", ", plan.Steps.Select(Describe));
+            Require(cluster.World.Now - began < MaxWait, "a repair ends", $"the plan is still: {steps}");
+            cluster.Log($"the operator takes the steps: {steps}");
+            cluster.Log(string.Join(", ", plan.Sources.Select(source => $"'{source.Group}' from {source.Kind} {source.Node}")
+                .Concat(plan.Losses.Select(loss => $"{loss.Kind} '{loss.Group}' on {loss.Node}"))));
+            observer.OnPlan(plan);
+            CheckForeignBackup(plan);
+            var survivors = machine.Running;
+            if (plan.Steps.All(step => TryTake(step, command, machine, survivors)))
+            {
+                observer.OnPlanDone();
+            }
+
+            cluster.World.AdvanceBy(Pause);
         }
     }
 
-    /// <summary><c>keva cluster recover</c>. Returns false if the command is interrupted.</summary>
-    public bool Recover(SimulatedMachine machine)
-    {
-        recovered = new ClusterId((ulong)random.NextId());
-        return ChangeDirectory(machine, Situation.ClusterRecovered, async directory =>
-        {
-            using var stopped = await StoppedNode.OpenAsync(directory);
-            await stopped.RecoverAsync(recovered, terminal.Clock.GetUtcNow());
-        });
-    }
-
-    /// <summary><c>keva cluster recover --into</c>. Returns false if the command is interrupted.</summary>
-    public bool Adopt(SimulatedMachine machine, ClusterId into) =>
-        ChangeDirectory(machine, Situation.SurvivorAdopted, directory => SurvivorAdoption.RunAsync(directory, into));
-
     private static string Describe(RepairStep step) => step switch
     {
-        RepairStep.Recover recover => $"recover {recover.Node.Name}",
-        RepairStep.RestoreMain restore => $"restore group 0 on {restore.Node.Name}",
-        RepairStep.Restore restore => $"restore {restore.Group}",
+        RepairStep.InDirectory change => $"{change.GetType().Name} {change.Node.Name}",
+        RepairStep.ReplaceGroup change => $"{change.GetType().Name} {change.Group}",
         RepairStep.RestoreCluster => "restore the cluster",
-        RepairStep.Adopt adopt => $"adopt {adopt.Node.Name}",
         RepairStep.Start start => $"start {start.Node.Name}",
         RepairStep.RepairOnNode there => $"stop {there.Node.Name}",
         RepairStep.LeaveOut leaving => $"leave out {leaving.Node.Name}",
         RepairStep.RemoveLost lost => $"remove {string.Join(' ', lost.Members)}",
         _ => step.ToString(),
     };
+
+    private static void Start(SimulatedCluster cluster, SimulatedMachine machine, SimulatedMachine? seed) => cluster.World.Execute(() =>
+    {
+        machine.MustJoin = seed is not null;
+        cluster.JoinTarget = seed ?? cluster.JoinTarget;
+        cluster.Start(machine);
+    });
+
+    private RepairRequest RequestFor(SimulatedMachine[] known)
+    {
+        string[] directories = [.. known.Where(machine => machine is { IsRunning: false, HasData: true }).Select(machine => machine.Name)];
+        if (backup is null)
+        {
+            return new RepairRequest(directories, Backups: [], PreferredCluster: null);
+        }
+
+        // Without a leader, the option leads to a new cluster, in which no node sets a replica aside.
+        var prefers = Habits is { PrefersBackup: true } && (cluster.Running.Any(process => process.IsLeader) || random.Chance(0.1));
+        using var file = new BackupReader(new MemoryStream(backup), BackupPath);
+        var saved = terminal.Run("reading the backup", () => file.BeginAsync(CancellationToken.None));
+        return new RepairRequest(directories, [BackupPath], prefers ? saved.ClusterId : null);
+    }
 
     private void CheckForeignBackup(RepairPlan plan)
     {
@@ -113,180 +160,96 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
         }
     }
 
-    private (RepairPlan Plan, SimulatedProcess? Leader) Plan()
-    {
-        survivors = [.. cluster.Machines.Except(Forgotten).Select(Survey).OfType<SurvivingNode>()];
-        var planner = new RepairPlanner(survivors);
-        using var file = OpenBackup();
-        var evidence = backup is null
-            ? null
-            : terminal.Run("reading the backup", () => BackupInventory.ReadAsync(file, planner, CancellationToken.None)) with
-            {
-                // Without a leader, the option leads to a new cluster, in which no node sets a replica aside.
-                IsPreferred = Habits is { PrefersBackup: true } && (planner.Leader is not null || random.Chance(0.1)),
-            };
-        return (planner.Plan(evidence is null ? [] : [evidence]), planner.Leader is { } leader ? MachineOf(leader).Process : null);
-    }
-
-    private SurvivingNode? Survey(SimulatedMachine machine)
-    {
-        for (var attempt = 0; machine.Process is { } process; attempt++)
-        {
-            var (replicas, failure) = terminal.Ask(process, "the replicas", services => services.Replicas.DescribeAsync());
-            if (replicas is not null)
-            {
-                return new SurvivingNode(replicas, Directory: null);
-            }
-
-            Require(attempt < 3, "a repair ends", $"{process} does not describe its replicas: {failure!.Message}");
-        }
-
-        return machine.HasData
-            ? terminal.Run("reading a directory", () => SurvivingNode.ReadAsync(new SimulatedDirectory(cluster, machine)))
-            : null;
-    }
-
-    /// <summary>Returns false if the step fails or is interrupted.</summary>
-    private bool Take(RepairStep step, SimulatedProcess? leader)
+    /// <summary>Returns false if the step fails, or if the operator interrupts the command.</summary>
+    /// <param name="survivors">The running nodes from which the plan was made.</param>
+    private bool TryTake(RepairStep step, ClusterRepair command, SimulatedOperatorMachine machine, IReadOnlyList<SurvivingNode> survivors)
     {
         switch (step)
         {
-            case RepairStep.Recover { Node: var node }:
-                return Recover(MachineOf(node));
-            case RepairStep.RestoreMain { Node: var node }:
-                return RestoreMain(MachineOf(node));
-            case RepairStep.Adopt { Node: var node, ClusterId: var known }:
-                var id = known is null ? recovered : new(ulong.Parse(known, NumberStyles.HexNumber, CultureInfo.InvariantCulture));
-                return Adopt(MachineOf(node), id);
+            case RepairStep.InDirectory change:
+                return TryChangeDirectory(change, command, machine);
+            case RepairStep.InCluster change:
+                return TryChangeCluster(change, command, survivors) && !random.Chance(InterruptionRate);
+            case RepairStep.GiveUp lost:
+                return TryGiveUp(lost, MachineOf(command.Leader!).Process!) && !random.Chance(InterruptionRate);
             case RepairStep.Start { Node: var node, Seed: var seed }:
-                Start(MachineOf(node), seed is null ? null : MachineOf(seed));
-                return true;
+                Start(cluster, MachineOf(node), seed is null ? null : MachineOf(seed));
+                break;
             case RepairStep.RepairOnNode { Node: var node }:
                 cluster.World.Execute(() => cluster.Crash(MachineOf(node)));
-                return true;
+                break;
             case RepairStep.LeaveOut { Node: var node }:
                 cluster.World.Execute(() => cluster.Crash(MachineOf(node)));
-                Forgotten.Add(MachineOf(node));
-                return true;
+                forgotten.Add(MachineOf(node));
+                break;
             case RepairStep.RestoreCluster:
-                RestoreCluster(random.Pick(cluster.Machines));
-                return true;
-            default:
-                return step is RepairStep.Wait || (TakeInCluster(step, leader!) && !random.Chance(InterruptionRate));
+                forgotten.ForEach(one => observer.OnNeverFound(one.Name));
+                forgotten.Clear();
+                RestoreCluster(cluster, terminal, random.Pick(cluster.Machines), backup!, random);
+                break;
         }
+
+        return true;
     }
 
-    private bool RestoreMain(SimulatedMachine machine)
+    private bool TryChangeDirectory(RepairStep.InDirectory step, ClusterRepair command, SimulatedOperatorMachine machine)
     {
-        recovered = new ClusterId((ulong)random.NextId());
-        return ChangeDirectory(machine, Situation.ClusterRecovered, async directory =>
-        {
-            using var stopped = await StoppedNode.OpenAsync(directory);
-            using var file = OpenBackup();
-            await stopped.RestoreMainAsync(file, await file.BeginAsync(CancellationToken.None), recovered, terminal.Clock.GetUtcNow());
-        });
+        var isInterrupted = random.Chance(InterruptionRate);
+        var isDone = terminal.TryRun(() => command.TakeAsync(step), isInterrupted ? random.Between(TimeSpan.Zero, MaxStep) : MaxWait);
+        cluster.World.Execute(machine.Crash);
+        var situation = step is RepairStep.Adopt ? Situation.SurvivorAdopted : Situation.ClusterRecovered;
+        cluster.Situations.Count(isDone ? situation : Situation.RepairInterrupted);
+        return isDone;
     }
 
-    private bool TakeInCluster(RepairStep step, SimulatedProcess leader)
+    private bool TryChangeCluster(RepairStep.InCluster step, ClusterRepair command, IReadOnlyList<SurvivingNode> survivors)
     {
-        switch (step)
+        if (step is RepairStep.ReplaceGroup)
         {
-            case RepairStep.RemoveLost { Members: var members }:
-                return members.All(member =>
-                    terminal.Remove(leader, new RemoveMember(member, OnlyIfFailed: true, Force: true) { AbandonsSpaces = true }) is null);
-            case RepairStep.Rebuild { Group: var group }:
-                cluster.Situations.Count(Situation.GroupRebuilt);
-                return Rebuild(leader, group, mayBeEmpty: false);
-            case RepairStep.Restore { Group: var group, Force: var force }:
-                cluster.Situations.Count(Situation.GroupRestored);
-                return Restore(leader, group, force);
-            default:
-                var (lost, hasLayout) = (RepairStep.GiveUp)step;
-                Checker?.OnGivenUp(lost);
-                return hasLayout
-                    ? Rebuild(leader, lost, mayBeEmpty: true)
-                    : terminal.Change(leader, $"delete {lost}", services => services.Spaces.DeleteLostAsync(Encoding.UTF8.GetBytes(lost)));
+            cluster.Situations.Count(step is RepairStep.Rebuild ? Situation.GroupRebuilt : Situation.GroupRestored);
         }
-    }
 
-    private bool Restore(SimulatedProcess leader, string group, bool force)
-    {
-        var replaced = leader.Spaces.Table.Named(group)?.Group;
-        var isRestored = terminal.Change(leader, $"restore {group}", async services =>
+        if (!terminal.TryRepair(Describe(step), () => command.TakeAsync(step, CancellationToken.None)))
         {
-            using var file = OpenBackup();
-            var description = await file.BeginAsync(CancellationToken.None);
-            return await services.Recovery.RestoreAsync(Encoding.UTF8.GetBytes(group), file, description, force, CancellationToken.None);
-        });
-        foreach (var node in isRestored ? survivors : [])
+            return false;
+        }
+
+        if (step is RepairStep.Restore { Group: var group })
         {
-            if (node.Replicas.Groups.FirstOrDefault(stored => stored.Group == replaced) is { Replica.Keys: > 0 } held)
+            var replaced = command.Leader!.Replicas.Groups.First(stored => stored.Name == group).Group;
+            foreach (var node in survivors)
             {
-                CheckSetAside(MachineOf(node), held);
+                if (node.Replicas.Groups.FirstOrDefault(stored => stored.Group == replaced) is { Replica.Keys: > 0 } held)
+                {
+                    CheckSetAside(MachineOf(node), held);
+                }
             }
         }
 
-        return isRestored;
+        return true;
+    }
+
+    /// <summary><c>keva space rebuild --empty</c>, or <c>keva space delete --force</c>.</summary>
+    private bool TryGiveUp(RepairStep.GiveUp step, SimulatedProcess leader)
+    {
+        var group = step.Group;
+        observer.OnGivenUp(group);
+        return step.HasLayout
+            ? terminal.TryTake(new RepairStep.Rebuild(group, MayBeEmpty: true), leader)
+            : terminal.Change(leader, $"delete {group}", services => services.Spaces.DeleteLostAsync(Encoding.UTF8.GetBytes(group)));
     }
 
     private void CheckSetAside(SimulatedMachine machine, StoredGroupModel held)
     {
         const string Rule = "a repair sets aside each replica that it replaces";
         var name = ReplacedReplica.FileNameOf(held.Group);
-        Require(cluster.World.RunUntil(() => machine.Files.ContainsKey(name), SettleTimeout), Rule, $"{machine.Name} lacks {name}");
+        var isThere = cluster.World.RunUntil(() => machine.Files.ContainsKey(name), ClusterRepair.SettleTimeout);
+        Require(isThere, Rule, $"{machine.Name} lacks {name}");
         using var file = new BackupReader(new MemoryStream(machine.Files[name]), name);
         terminal.Run("reading a replaced replica", () => BackupInventory.ReadAsync(file, new RepairPlanner([]), CancellationToken.None));
         Require(file.Keys == held.Replica!.Keys, Rule, $"{name} on {machine.Name} has {file.Keys} of {held.Replica.Keys} keys");
         cluster.Situations.Count(Situation.ReplicaSetAside);
     }
-
-    private bool Rebuild(SimulatedProcess leader, string group, bool mayBeEmpty) => terminal.Change(
-        leader,
-        $"rebuild {group}",
-        async services => (await services.Recovery.RebuildAsync(Encoding.UTF8.GetBytes(group), isDryRun: false, mayBeEmpty)).Failure);
-
-    private bool ChangeDirectory(SimulatedMachine machine, Situation situation, Func<SimulatedDirectory, Task> change)
-    {
-        using var directory = new SimulatedDirectory(cluster, machine);
-        var isInterrupted = random.Chance(InterruptionRate);
-        var isDone = terminal.TryRun(() => change(directory), isInterrupted ? random.Between(TimeSpan.Zero, MaxStep) : MaxWait);
-        cluster.World.Execute(directory.Crash);
-        cluster.Situations.Count(isDone ? situation : Situation.RepairInterrupted);
-        return isDone;
-    }
-
-    private void Start(SimulatedMachine machine, SimulatedMachine? seed) => cluster.World.Execute(() =>
-    {
-        machine.MustJoin = seed is not null;
-        cluster.JoinTarget = seed ?? cluster.JoinTarget;
-        cluster.Start(machine);
-    });
-
-    /// <summary><c>keva restore</c> on one machine. All other machines lose their data.</summary>
-    public void RestoreCluster(SimulatedMachine first)
-    {
-        cluster.Situations.Count(Situation.ClusterRestored);
-        Forgotten.ForEach(machine => Checker?.OnNeverFound(machine.Name));
-        Forgotten.Clear();
-        foreach (var machine in cluster.Machines)
-        {
-            cluster.World.Execute(() => cluster.Crash(machine));
-            machine.Wipe();
-        }
-
-        var self = new RestoredNode(first.Name, first.Node, new ClusterId((ulong)random.NextId()), terminal.Clock.GetUtcNow());
-        first.Identity.Current = terminal.Run("the restore", async () =>
-        {
-            using var file = OpenBackup();
-            using var directory = new SimulatedDirectory(cluster, first);
-            var restore = new ClusterRestore(file, await file.BeginAsync(CancellationToken.None), self);
-            return await restore.WriteAsync(directory, progress: null, CancellationToken.None);
-        });
-        cluster.World.AdvanceBy(PollInterval);
-        Start(first, seed: null);
-    }
-
-    private BackupReader OpenBackup() => new(new MemoryStream(backup ?? []), "the backup");
 
     private SimulatedMachine MachineOf(SurvivingNode node) => cluster.Machines.Single(machine => machine.Name == node.Name);
 }

@@ -1,7 +1,6 @@
-using System.Text.Json;
 using Keva.Node.Backups.Schedule;
 using Keva.Node.Backups.Transfer;
-using Keva.Node.Recovery.Offline;
+using Keva.Node.Recovery.Repairs;
 using Keva.Node.Recovery.Unattended;
 using Keva.Simulator.Actors;
 using Keva.Simulator.Backups;
@@ -11,84 +10,55 @@ using Keva.Simulator.World;
 namespace Keva.Simulator.Operations;
 
 /// <summary>A pod's two volumes. The product's scheduler writes the backups, and its recovery changes the data.</summary>
-internal sealed class PodVolumes(SimulatedCluster cluster, SimulatedMachine machine) : IRecoveryDirectory, IBackupVolume
+internal sealed class PodVolumes(SimulatedCluster cluster, SimulatedMachine machine) : IBackupVolume
 {
     private static readonly TimeSpan MaxDiskDelay = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan MaxStepTime = TimeSpan.FromMilliseconds(60);
 
-    private readonly List<SimulatedDirectory> opened = [];
-    private TimeProvider clock = TimeProvider.System;
+    public SimulatedRepairDirectory Directory { get; } = new(cluster, machine);
 
     public SimulatedBackupDisk Backups { get; set; } = new();
 
     IBackupDisk IBackupVolume.Disk => Backups;
 
-    public BackupSurvey Survey => new([Backups], long.MaxValue, CreateScratchFile);
+    public BackupSurvey Survey => new([Backups], long.MaxValue, Directory.CreateScratchFile);
 
     /// <summary>The steps that the node has taken.</summary>
-    public List<RecoveryAction> Steps { get; } = [];
+    public List<RepairStep.InDirectory> Steps { get; } = [];
 
     /// <summary>The chance that the process is killed in the middle of a step. The next start repeats the step.</summary>
     public double InterruptionRate { get; set; }
 
     private SeededRandom Random => cluster.FeatureRandom;
 
-    /// <summary>Takes the step of a process that has ended.</summary>
-    public void Take(RecoveryStep step, SimulatedProcess ended, Action done)
-    {
-        Steps.Add(step.Action);
-        clock = ended.Host.TimeProvider;
-
-        // A real node keeps the step in a file.
-        var file = JsonSerializer.SerializeToUtf8Bytes(step, RecoveryJson.Default.RecoveryStep);
-        Attempt(JsonSerializer.Deserialize(file, RecoveryJson.Default.RecoveryStep)!, done);
-    }
-
-    public IStoppedDirectory Open()
-    {
-        opened.Add(new SimulatedDirectory(cluster, machine));
-        return opened[^1];
-    }
-
-    public Stream CreateScratchFile() => new MemoryStream();
-
-    public Task KeepBackupAsync(StoppedNode stopped) => stopped.BackUpAsync(Stream.Null, clock.GetUtcNow(), CancellationToken.None);
-
-    public async Task ReplaceAsync(ClusterRestore? restore)
-    {
-        machine.Wipe();
-        if (restore is not null)
-        {
-            using var directory = Open();
-            machine.Identity.Current = await restore.WriteAsync(directory, progress: null, CancellationToken.None);
-        }
-    }
-
-    private void Attempt(RecoveryStep step, Action done)
+    /// <summary>The beginning of a start with a pending step. Afterwards, the step is either done, or still pending after a kill.</summary>
+    public void FinishStep(TimeProvider clock, Action ended)
     {
         var isOver = false;
-        var run = new RecoveryRun(this, Survey, machine.Name, () => (ulong)Random.NextId(), clock);
-        new InlineContext(cluster.World).Run(() => run.TakeAsync(step), _ => End(done));
+        var node = new NodeDirectory(machine.Name, machine.Name);
+        var pending = new PendingStep(node, Directory, Survey, () => (ulong)Random.NextId(), clock, cluster.Logger);
+        new InlineContext(cluster.World).Run(pending.FinishAsync, End);
         if (InterruptionRate > 0 && Random.Chance(InterruptionRate))
         {
-            cluster.After(Random.Between(TimeSpan.Zero, MaxStepTime), () => End(Repeat));
+            cluster.After(Random.Between(TimeSpan.Zero, MaxStepTime), () => End(finished: null));
         }
 
-        void Repeat()
+        void End(RepairStep.InDirectory? finished)
         {
-            cluster.Log($"{machine.Name} is killed while it {step}");
-            cluster.After(TimeSpan.FromSeconds(1), () => Attempt(step, done));
-        }
-
-        void End(Action next)
-        {
-            if (!isOver)
+            if (isOver)
             {
-                isOver = true;
-                opened.ForEach(directory => directory.Crash());
-                opened.Clear();
-                next();
+                return;
             }
+
+            isOver = true;
+            Directory.Crash();
+            cluster.Log($"{machine.Name} {(finished is null ? "is killed in its step" : RecoveryAdvice.Describe(finished))}");
+            if (finished is not null)
+            {
+                Steps.Add(finished);
+            }
+
+            ended();
         }
     }
 

@@ -1,6 +1,5 @@
 using System.Text;
 using Keva.Node.Membership.Stops;
-using Keva.Node.Recovery.Unattended;
 using Keva.Simulator.World;
 
 namespace Keva.Simulator.Operations;
@@ -96,14 +95,25 @@ internal class SupervisedNode : ISupervisor
 
     byte[] ISupervisor.ReadDesiredState() => Encoding.UTF8.GetBytes(mounted);
 
-    void ISupervisor.Restart(SimulatedProcess process, RecoveryStep step)
+    void ISupervisor.Restart(SimulatedProcess process)
     {
         // Raft's rules hold until a volume is lost.
-        cluster.Guard(() => Rules.Rule.Require(!cluster.ChecksRules, "no recovery without a loss", $"{process} {step}"));
+        cluster.Guard(() => Rules.Rule.Require(!cluster.ChecksRules, "no recovery without a loss", $"{process} stops for a step"));
         IsRecovering = true;
-        var duration = cluster.FeatureRandom.Between(TimeSpan.Zero, TimeSpan.FromSeconds(15));
         cluster.Stop(machine);
-        cluster.WhenEnded(process, () => Volumes.Take(step, process, () => cluster.After(duration, () => IsRecovering = false)));
+        cluster.WhenEnded(process, FinishStep);
+
+        void FinishStep() => Volumes.FinishStep(process.Host.TimeProvider, () =>
+        {
+            if (Volumes.Directory.ReadStep() is null)
+            {
+                cluster.After(cluster.FeatureRandom.Between(TimeSpan.Zero, TimeSpan.FromSeconds(15)), () => IsRecovering = false);
+            }
+            else
+            {
+                cluster.After(TimeSpan.FromSeconds(1), FinishStep);
+            }
+        });
     }
 
     private void OnPermit(SimulatedProcess process, StopAnswer permit)

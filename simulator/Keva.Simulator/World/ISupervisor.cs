@@ -1,5 +1,3 @@
-using Keva.Node.Recovery.Unattended;
-
 namespace Keva.Simulator.World;
 
 /// <summary>What the keva program and its orchestrator give to a node. A machine without a supervisor is like an embedded node.</summary>
@@ -10,6 +8,6 @@ internal interface ISupervisor
 
     byte[] ReadDesiredState();
 
-    /// <summary>Stops the process, takes the step, and starts the node again.</summary>
-    void Restart(SimulatedProcess process, RecoveryStep step);
+    /// <summary>Stops the process, finishes its pending step, and starts the node again.</summary>
+    void Restart(SimulatedProcess process);
 }

@@ -31,8 +31,6 @@ internal sealed class SimulatedBackupStorage(SimulatedProcess process) : IBackup
 
     public bool SharesJournalDisk() => false;
 
-    public Stream CreateScratchFile() => new MemoryStream();
-
     public Task<T> RunBlockingAsync<T>(Func<Task<T>> work, CancellationToken cancellation) => work();
 
     public void FindFormerBackups(Action<string?> completed) =>

@@ -25,6 +25,7 @@ using Keva.Simulator.Actors;
 using Keva.Simulator.Ages;
 using Keva.Simulator.Applications.Wire;
 using Keva.Simulator.Disks;
+using Keva.Simulator.Losses;
 using Keva.Simulator.Network;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Rules;
@@ -379,6 +380,7 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
         History = Machine.OpenHistoryFiles(),
         SaveFile = SaveFile,
         LastWriteBeforeStart = null,
+        Directory = new SimulatedRepairDirectory(cluster, Machine),
         Backups = new SimulatedBackupStorage(this),
         ReadDesiredState = () => Machine.Supervisor!.ReadDesiredState(),
         Memory = Memory,
@@ -398,7 +400,7 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
         Observer = this,
         OnLeft = () => cluster.Stop(Machine),
         OnFailure = (_, cause) => cluster.OnNodeFailed(this, cause),
-        Restart = Machine.Supervisor is { } supervisor ? step => supervisor.Restart(this, step) : null,
+        Restart = Machine.Supervisor is { } supervisor ? () => supervisor.Restart(this) : null,
     };
 
     private WatchedJournal OpenJournal(IJournalEvents events)

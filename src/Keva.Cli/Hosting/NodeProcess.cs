@@ -7,7 +7,6 @@ using Keva.Node.Contracts;
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Hosting;
 using Keva.Node.Hosting.Settings;
-using Keva.Node.Recovery.Unattended;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -43,24 +42,18 @@ internal static class NodeProcess
             StopWithInput(stop);
         }
 
-        RecoveryStep? step = null;
-        while (await new RecoveryDirectory(settings).TryPrepareAsync(step))
+        while (true)
         {
-            var restart = new TaskCompletionSource<RecoveryStep>(TaskCreationOptions.RunContinuationsAsynchronously);
+            var restart = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             var exitCode = await RunNodeAsync(settings, restart, stop);
             if (exitCode != ExitCode.Ok || stop.IsCancellationRequested || !restart.Task.IsCompleted)
             {
                 return exitCode;
             }
-
-            step = await restart.Task;
         }
-
-        return ExitCode.Failure;
     }
 
-    private static async Task<int> RunNodeAsync(
-        NodeSettings settings, TaskCompletionSource<RecoveryStep> restart, CancellationTokenSource stop)
+    private static async Task<int> RunNodeAsync(NodeSettings settings, TaskCompletionSource restart, CancellationTokenSource stop)
     {
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);

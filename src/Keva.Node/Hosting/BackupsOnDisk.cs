@@ -11,8 +11,6 @@ namespace Keva.Node.Hosting;
 /// <summary>The backup directories of a real machine.</summary>
 internal sealed class BackupsOnDisk(NodeSettings settings, WorkingDirectory working) : IBackupStorage
 {
-    public const string ScratchName = "recovery-scratch";
-
     public string DirectoryPath => field ??= Path.GetFullPath(settings.Backup!.Directory);
 
     public IReadOnlyList<IBackupDisk> Disks { get; } = DisksOf(settings);
@@ -31,24 +29,11 @@ internal sealed class BackupsOnDisk(NodeSettings settings, WorkingDirectory work
         return new BackupDirectory(new BackupDisk(path, isOwnFolder), call => thread.TryPost(call), clock);
     }
 
-    /// <summary>Creates a file in the given working directory that vanishes when it is closed.</summary>
-    public static Stream CreateScratchFile(string directory)
-    {
-        // An earlier scratch file may still be open. It keeps its content without its name.
-        var path = Path.Combine(directory, ScratchName);
-        File.Delete(path);
-        return PrivateFile.Open(
-            path,
-            new() { Mode = FileMode.Create, Access = FileAccess.ReadWrite, Share = FileShare.Delete, Options = FileOptions.DeleteOnClose });
-    }
-
     public BackupDirectory OpenDirectory() => OpenDirectory(DirectoryPath, TimeProvider.System, IsOwnFolder);
 
     public DiskUsage? QueryJournalDisk() => DiskUsage.Query(working.DirectoryPath, working.JournalPath, working.CheckpointPath);
 
     public bool SharesJournalDisk() => IsOwnFolder || DiskSpace.AreTogether(DirectoryPath, working.DirectoryPath);
-
-    public Stream CreateScratchFile() => CreateScratchFile(settings.WorkingDirectory);
 
     public Task<T> RunBlockingAsync<T>(Func<Task<T>> work, CancellationToken cancellation) =>
         Task.Factory.StartNew(work, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();

@@ -22,9 +22,6 @@ internal interface IBackupStorage
     /// <summary>Whether <c>backup.directory</c> is on the file system of the working directory. May block.</summary>
     bool SharesJournalDisk();
 
-    /// <summary>Creates a file in the working directory that vanishes when it is closed.</summary>
-    Stream CreateScratchFile();
-
     /// <summary>Runs the work on a thread that may block.</summary>
     Task<T> RunBlockingAsync<T>(Func<Task<T>> work, CancellationToken cancellation);
 

@@ -201,7 +201,8 @@ internal sealed class NodeLifecycle(NodeSettings settings, NodePorts ports) : IA
     private Reconciler CreateReconciler(NodeServices services, ActorRegistry actors)
     {
         var storage = ports.Backups;
-        var survey = new BackupSurvey(storage.Disks, ports.Memory.Budgets.MaxDataBytes, storage.CreateScratchFile);
+        var directory = ports.Directory;
+        var survey = new BackupSurvey(storage.Disks, ports.Memory.Budgets.MaxDataBytes, directory.CreateScratchFile);
         var stop = ending.Token;
         var foreignSeeds = ports.Statistics.Gossip.ForeignSeeds;
         return new Reconciler(new ReconcilerSetup(services.Operations, actors, ports.Identities, foreignSeeds, ports.Clock, ports.Logger)
@@ -210,7 +211,8 @@ internal sealed class NodeLifecycle(NodeSettings settings, NodePorts ports) : IA
             Security = settings.Security,
             ReadDesiredState = ports.ReadDesiredState,
             SurveyBackups = wanted => storage.RunBlockingAsync(() => survey.RunAsync(wanted, stop), stop),
-            BuildBackup = lost => storage.RunBlockingAsync(() => survey.BuildIntoAsync(lost, storage.CreateScratchFile(), stop), stop),
+            BuildBackup = lost => storage.RunBlockingAsync(() => survey.BuildIntoAsync(lost, directory.CreateScratchFile(), stop), stop),
+            Directory = directory,
             Restart = settings.Journal.Plugin == JournalKind.Keva ? ports.Restart : null,
         });
     }

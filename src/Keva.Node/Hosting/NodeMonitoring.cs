@@ -55,7 +55,7 @@ internal sealed class NodeMonitoring(NodeSettings settings, NodePorts ports, Nod
 
     private Task<BackupFindings> SurveyBackupsAsync()
     {
-        var survey = new BackupSurvey(ports.Backups.Disks, ports.Memory.Budgets.MaxDataBytes, ports.Backups.CreateScratchFile);
+        var survey = new BackupSurvey(ports.Backups.Disks, ports.Memory.Budgets.MaxDataBytes, ports.Directory.CreateScratchFile);
         return ports.Backups.RunBlockingAsync(() => survey.RunAsync(wanted: [], ended.Token), ended.Token);
     }
 

@@ -5,7 +5,7 @@ using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gossip;
 using Keva.Node.Journaling;
 using Keva.Node.Memory;
-using Keva.Node.Recovery.Unattended;
+using Keva.Node.Recovery.Executor;
 using Keva.Node.Security.Admission;
 using Keva.Node.Transport;
 using Microsoft.Extensions.Logging;
@@ -57,6 +57,9 @@ internal sealed record NodePorts
     /// <summary>When the journal was last written before this process started; null if that is not known.</summary>
     public required DateTimeOffset? LastWriteBeforeStart { get; init; }
 
+    /// <summary>The working directory, as a recovery uses it.</summary>
+    public required IRepairDirectory Directory { get; init; }
+
     public required IBackupStorage Backups { get; init; }
 
     /// <summary>Reads the file that <c>membership.desired-state</c> names.</summary>
@@ -107,8 +110,8 @@ internal sealed record NodePorts
     /// <summary>An actor has failed, and the node must end at once. Called on any thread.</summary>
     public required Action<IActorRef, Exception> OnFailure { get; init; }
 
-    /// <summary>Stops the node, takes the step, and starts the node again. Null if the node's host cannot do that.</summary>
-    public required Action<RecoveryStep>? Restart { get; init; }
+    /// <summary>Stops the node, and starts it again, for a step of a recovery. Null if the node's host cannot do that.</summary>
+    public required Action? Restart { get; init; }
 }
 
 /// <summary>The actor system in which a node runs.</summary>

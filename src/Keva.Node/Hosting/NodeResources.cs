@@ -12,6 +12,7 @@ using Keva.Node.Health;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Membership.Joining;
 using Keva.Node.Memory;
+using Keva.Node.Recovery.Executor;
 using Keva.Node.Recovery.Offline;
 using Keva.Node.Security;
 using Keva.Node.Security.Admission;
@@ -116,6 +117,7 @@ internal sealed class NodeResources : IPeerLinks, IAsyncDisposable
             History = new HistoryFilesOnDisk(directory.DirectoryPath).Open(),
             SaveFile = SaveFile,
             LastWriteBeforeStart = directory.LastWrite,
+            Directory = new RepairDirectory(directory.DirectoryPath),
             Backups = new BackupsOnDisk(settings, directory),
             ReadDesiredState = () => ConfigurationFile.Read(settings.Membership.DesiredStateFile),
             Memory = memory,

@@ -1,5 +1,3 @@
-using Keva.Node.Recovery.Unattended;
-
 namespace Keva.Node.Hosting;
 
 /// <summary>What only the keva program can give to a node. An embedded node lacks these ports.</summary>
@@ -8,4 +6,4 @@ namespace Keva.Node.Hosting;
 /// </param>
 /// <param name="CreateEtcdFront">Creates the server for etcd's protocol. Applications do not pay for that server.</param>
 /// <param name="Restart">See <see cref="NodePorts.Restart"/>.</param>
-internal sealed record ProgramPorts(Action CollectGarbage, Func<FrontSetup, IFront> CreateEtcdFront, Action<RecoveryStep> Restart);
+internal sealed record ProgramPorts(Action CollectGarbage, Func<FrontSetup, IFront> CreateEtcdFront, Action Restart);

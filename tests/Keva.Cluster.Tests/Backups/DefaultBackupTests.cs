@@ -1,9 +1,7 @@
 using System.Text.Json;
-using Keva.Cli.Hosting;
 using Keva.Cluster.Tests.Harness;
 using Keva.Journal.Directories;
-using Keva.Node.Configuration;
-using Keva.Node.Hosting.Settings;
+using Keva.Node.Recovery.Executor;
 using Keva.Raft;
 
 namespace Keva.Cluster.Tests.Backups;
@@ -45,7 +43,7 @@ public sealed class DefaultBackupTests(ITestOutputHelper output) : IDisposable
         var backup = Path.Combine(Directory.CreateDirectory(Path.Combine(path, "backups")).FullName, "only.backup");
         await File.WriteAllTextAsync(backup, "keys");
 
-        await new RecoveryDirectory(SettingsLoader.Load(new StartOptions { WorkingDirectory = path }).Settings!).ReplaceAsync(null);
+        await new RepairDirectory(path).ReplaceAsync(restore: null);
 
         Assert.Equal([backup], Directory.GetFiles(directory.Path, "*", SearchOption.AllDirectories));
     }

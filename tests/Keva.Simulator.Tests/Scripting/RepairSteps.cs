@@ -1,5 +1,6 @@
 using Keva.Cli.Commands.Repairs;
 using Keva.Node.Contracts;
+using Keva.Node.Recovery.Repairs;
 using Keva.Simulator.Losses;
 using Keva.Simulator.World;
 
@@ -22,7 +23,7 @@ internal static class RepairSteps
     /// <summary><c>keva cluster recover</c>, and a start.</summary>
     public static void Recover(this ScriptedNode node)
     {
-        Assert.True(OperatorOf(node.Cluster, [node]).Recover(node.Machine));
+        node.Cluster.Terminal.Take(new RepairStep.Recover(DirectoryOf(node), ClusterOf(node)), node.Machine);
         node.Start();
         node.WaitUntilReady();
     }
@@ -30,34 +31,45 @@ internal static class RepairSteps
     /// <summary><c>keva cluster recover --into</c>, and a start with <c>--join</c>.</summary>
     public static void JoinRecovered(this ScriptedNode node, ScriptedNode recovered)
     {
-        Assert.True(OperatorOf(node.Cluster, [node]).Adopt(node.Machine, new ClusterId(recovered.Machine.Identity.Current.Cluster)));
+        node.Cluster.Terminal.Take(new RepairStep.Adopt(DirectoryOf(node), ClusterOf(recovered)), node.Machine);
         node.Join(recovered);
     }
 
     /// <summary><c>keva restore</c> into an empty directory, and a start. All other machines lose their data.</summary>
     public static void RestoreAlone(this ScriptedNode node, byte[] backup)
     {
-        OperatorOf(node.Cluster, [], backup).RestoreCluster(node.Machine);
+        var simulated = node.Cluster.Simulated;
+        RepairOperator.RestoreCluster(simulated, node.Cluster.Terminal, node.Machine, backup, simulated.FeatureRandom.Fork());
         node.WaitUntilReady();
     }
 
     /// <summary><c>keva space rebuild --yes</c>.</summary>
-    public static void Rebuild(this ScriptedNode node, string group) => node.Operate($"rebuilding {group}", async services =>
-        (await services.Recovery.RebuildAsync(ScriptedNode.Bytes(group), isDryRun: false)).Failure);
+    public static void Rebuild(this ScriptedNode node, string group) =>
+        Assert.True(node.Cluster.Terminal.TryTake(new RepairStep.Rebuild(group), node.Process), $"{group} is not rebuilt");
 
     /// <summary>Repeats <c>keva cluster repair</c> until nothing needs a repair. Returns the plans as the command prints them.</summary>
     public static string Repair(this ScriptedCluster cluster, ScriptedNode[] survivors, byte[]? backup = null)
     {
-        var plans = new List<string>();
-        OperatorOf(cluster, survivors, backup, plans.Add).Run();
-        return string.Join('\n', plans);
+        var plans = new PlanPrinter();
+        List<SimulatedMachine> forgotten = [.. cluster.Simulated.Machines.Except(survivors.Select(node => node.Machine))];
+        new RepairOperator(cluster.Simulated, cluster.Terminal, backup, forgotten, plans, cluster.Simulated.FeatureRandom.Fork()).Run();
+        return string.Join('\n', plans.Lines);
     }
 
-    private static RepairOperator OperatorOf(
-        ScriptedCluster cluster, ScriptedNode[] survivors, byte[]? backup = null, Action<string>? print = null) =>
-        new(cluster.Simulated, cluster.Terminal, backup, cluster.Simulated.FeatureRandom.Fork())
-        {
-            Forgotten = [.. cluster.Simulated.Machines.Except(survivors.Select(node => node.Machine))],
-            OnPlan = plan => print?.Invoke(new RepairText(backupPaths: []).Format(plan)),
-        };
+    private static NodeDirectory DirectoryOf(ScriptedNode node) => new(node.Name, node.Name);
+
+    private static string ClusterOf(ScriptedNode node) => new ClusterId(node.Machine.Identity.Current.Cluster).ToString();
+
+    private sealed class PlanPrinter : IRepairObserver
+    {
+        public List<string> Lines { get; } = [];
+
+        public void OnPlan(RepairPlan plan) => Lines.Add(new RepairText(backupPaths: []).Format(plan));
+
+        public void OnPlanDone() => Lines.Add("The steps are taken.");
+
+        public void OnGivenUp(string group) => Lines.Add($"{group} is given up.");
+
+        public void OnNeverFound(string node) => Lines.Add($"{node} is given up.");
+    }
 }

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Keva.Node.Recovery.Unattended;
+using Keva.Node.Recovery.Repairs;
 using Keva.Node.Security;
 using Keva.Simulator.Plans;
 
@@ -33,8 +33,7 @@ internal sealed class StatefulSet
     public ScriptedNode First => Pods[0].Node;
 
     /// <summary>The steps with which nodes have founded a successor.</summary>
-    public RecoveryAction[] Foundations =>
-        [.. Pods.SelectMany(pod => pod.Volumes.Steps).Where(step => step is not (RecoveryAction.Join or RecoveryAction.SetAside))];
+    public RepairStep.Found[] Foundations => [.. Pods.SelectMany(pod => pod.Volumes.Steps).OfType<RepairStep.Found>()];
 
     public static void Run(int replicas, Action<StatefulSet> script, bool hasDesiredState = true, int voters = 5)
     {

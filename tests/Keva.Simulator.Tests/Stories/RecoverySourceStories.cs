@@ -2,7 +2,7 @@ using Keva.Node.Backups.Schedule;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
-using Keva.Node.Recovery.Unattended;
+using Keva.Node.Recovery.Repairs;
 using Keva.Node.Security;
 using Keva.Raft.Messages;
 using Keva.Simulator.Backups;
@@ -67,7 +67,7 @@ public sealed class RecoverySourceStories
         set.Desire(3, $"{order}\nsource = '{AdvisedSource(set)}'");
 
         AssertServesSpreadKeys(set, "new");
-        Assert.Equal([RecoveryAction.RestoreMain], set.Foundations);
+        Assert.IsType<RepairStep.RestoreMain>(Assert.Single(set.Foundations));
     });
 
     [Fact]
@@ -136,7 +136,7 @@ public sealed class RecoverySourceStories
 
         set.Cluster.Wait(TimeSpan.FromMinutes(2));
 
-        Assert.Equal([RecoveryAction.RestoreMain], set.Foundations);
+        Assert.IsType<RepairStep.RestoreMain>(Assert.Single(set.Foundations));
         Assert.Null(set.First.GetWhenServed("k/held"));
     });
 

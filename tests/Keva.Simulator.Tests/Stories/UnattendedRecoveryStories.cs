@@ -1,6 +1,6 @@
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Recovery.Unattended;
+using Keva.Node.Recovery.Repairs;
 using Keva.Node.Security;
 using Keva.Simulator.Backups;
 using Keva.Simulator.Tests.Scripting;
@@ -65,7 +65,7 @@ public sealed class UnattendedRecoveryStories
         set.Desire(3, $"recover = '{lost}'");
 
         AssertServes(set, "new");
-        Assert.Equal([RecoveryAction.Repair], set.Foundations);
+        Assert.IsType<RepairStep.Recover>(Assert.Single(set.Foundations));
     });
 
     [Theory]
@@ -80,7 +80,7 @@ public sealed class UnattendedRecoveryStories
         set.Desire(replicas, $"recover = '{lost}'");
 
         AssertServesSpreadKeys(set, "1");
-        Assert.Equal([RecoveryAction.Repair], set.Foundations);
+        Assert.IsType<RepairStep.Recover>(Assert.Single(set.Foundations));
     });
 
     [Fact]
@@ -100,7 +100,7 @@ public sealed class UnattendedRecoveryStories
         AssertServes(set, "later");
         set.WaitForWarning($"recover={set.Lose(set.Wanted)}");
         AssertNobodyServes(set);
-        Assert.Equal([RecoveryAction.Restore], set.Foundations);
+        Assert.IsType<RepairStep.RestoreAll>(Assert.Single(set.Foundations));
     });
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class UnattendedRecoveryStories
         set.Pods[2].IsWanted = true;
 
         AssertServes(set, "new");
-        Assert.Equal([RecoveryAction.SetAside], set.Pods[2].Volumes.Steps);
+        Assert.IsType<RepairStep.SetAside>(Assert.Single(set.Pods[2].Volumes.Steps));
         Assert.Empty(set.First.Process.ForeignSeeds);
     });
 

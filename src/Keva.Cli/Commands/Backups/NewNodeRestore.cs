@@ -5,6 +5,7 @@ using Keva.Node.Base.Text;
 using Keva.Node.Contracts;
 using Keva.Node.Hosting;
 using Keva.Node.Recovery.Offline;
+using Keva.Node.Recovery.Restores;
 using Keva.Raft;
 
 namespace Keva.Cli.Commands.Backups;

@@ -25,8 +25,13 @@ internal sealed class SpaceRestore : ClusterDestination
         route = $"/v1/restore/{RequestText.Escape(name)}?force={(force ? "true" : "false")}";
     }
 
-    /// <summary>Whether the command also waits until the space has all replicas that it can get.</summary>
-    public bool AwaitsReplicas { get; init; } = true;
+    /// <summary>Only hands the backup to the node. The space serves a while later.</summary>
+    /// <exception cref="KevaException">The node refuses to replace the space.</exception>
+    public async Task SendAsync(OpenBackup backup, CancellationToken cancellation)
+    {
+        await AskFirstAsync(backup, cancellation);
+        await UploadAsync(backup, route, cancellation);
+    }
 
     public override async Task<string> WriteAsync(OpenBackup backup, CancellationToken cancellation)
     {
@@ -47,7 +52,7 @@ internal sealed class SpaceRestore : ClusterDestination
 
         try
         {
-            await SendBeginningAsync(backup, route + "&dry-run=true", wait: TimeSpan.Zero, cancellation);
+            await AskFirstAsync(backup, cancellation);
         }
         catch (KevaException refusal) when (!isPart && !refusal.IsTransient && space is { Health.HasQuorum: true })
         {
@@ -58,12 +63,14 @@ internal sealed class SpaceRestore : ClusterDestination
 
         Unfinished = "the space may still wait for its keys, and refuse all requests";
         await UploadAsync(backup, route, cancellation);
-        var spaces = new SpaceClient(Connection);
-        var restored = await (AwaitsReplicas ? spaces.AwaitServiceAsync(name, cancellation) : spaces.AwaitKeysAsync(name, cancellation))
+        var restored = await new SpaceClient(Connection).AwaitServiceAsync(name, cancellation)
             ?? throw new RestoreRefusedException($"somebody has deleted the space '{name}' meanwhile", ExitCode.NotFound);
         var keys = CountText.Of((isPart ? restored.Keys : backup.Keys) ?? 0, "key");
         return Text($"{name} has {keys} {backup.AsTheyWere}{(isPart ? "" : backup.ExpiredNote)}");
     }
+
+    private Task AskFirstAsync(OpenBackup backup, CancellationToken cancellation) =>
+        SendBeginningAsync(backup, route + "&dry-run=true", wait: TimeSpan.Zero, cancellation);
 
     /// <exception cref="IOException">The space is in use.</exception>
     private async Task CompareAsync(OpenBackup backup, CancellationToken cancellation)

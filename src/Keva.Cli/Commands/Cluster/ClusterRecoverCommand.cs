@@ -1,10 +1,13 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
+using Keva.Cli.Commands.Repairs;
 using Keva.Cli.Outputs;
 using Keva.Cli.Printing;
 using Keva.Node.Contracts;
+using Keva.Node.Recovery.Executor;
 using Keva.Node.Recovery.Offline;
+using Keva.Node.Recovery.Repairs;
 
 namespace Keva.Cli.Commands.Cluster;
 
@@ -76,7 +79,7 @@ internal static class ClusterRecoverCommand
         {
             await (into is { } id ? AdoptAsync(directory, id, isConfirmed, output) : RecoverAsync(directory, isConfirmed, output));
         }
-        catch (IOException exception)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             Terminal.Error(exception.Message);
             return ExitCode.Failure;
@@ -94,16 +97,39 @@ internal static class ClusterRecoverCommand
 
     private static async Task RecoverAsync(string directory, bool isConfirmed, CommandOutput output)
     {
-        using var node = await SurvivorSteps.OpenAsync(directory);
-        var (cluster, backup) = isConfirmed ? await SurvivorSteps.RecoverAsync(node) : (ClusterId.None, null);
-        var report = new RecoveryReport(node.DirectoryPath, node.Survivor, cluster, backup);
+        var report = isConfirmed ? await FoundAsync(directory) : await InspectAsync(directory);
         output.Print(report.ToOutput(), CliJson.Default.RecoveryOutput, report.ToText());
+    }
+
+    private static async Task<RecoveryReport> InspectAsync(string directory)
+    {
+        using var node = await Progress.ShowAsync("reading the node's log and checkpoint", () => StoppedNode.OpenAsync(directory));
+        return new RecoveryReport(node.DirectoryPath, node.Survivor, ClusterId.None, backup: null);
+    }
+
+    private static async Task<RecoveryReport> FoundAsync(string directory)
+    {
+        RepairStep.Recover step;
+        using (var held = StoppedDirectory.Open(directory))
+        {
+            step = new(new NodeDirectory(held.Identity.Name, held.Path), new ClusterId(held.Identity.Cluster).ToString());
+        }
+
+        var outcome = await TakeAsync(step, "making a cluster of one");
+        return new RecoveryReport(step.Node.Path, outcome.Survivor!, outcome.Cluster, outcome.FormerData);
+    }
+
+    private static async Task<DirectoryOutcome> TakeAsync(RepairStep.InDirectory step, string activity)
+    {
+        using var executor = OperatorMachine.CreateExecutor();
+        return await Progress.ShowAsync(activity, () => executor.TakeAsync(step, new RepairDirectory(step.Node.Path)));
     }
 
     private static async Task AdoptAsync(string directory, ClusterId cluster, bool isConfirmed, CommandOutput output)
     {
         var identity = SurvivorAdoption.Check(directory, cluster);
-        var backup = isConfirmed ? await SurvivorSteps.AdoptAsync(directory, cluster) : null;
+        var step = new RepairStep.Adopt(new NodeDirectory(identity.Name, directory), cluster.ToString());
+        var backup = isConfirmed ? (await TakeAsync(step, "preparing the node")).FormerData : null;
         var text = isConfirmed
             ? $"'{identity.Name}' can now join the cluster {cluster}. Start it as always, and add --join with the recovered node."
                 + (backup is null ? "" : $"\nIts former data is in {backup}.")

@@ -54,7 +54,7 @@ internal static class RepairCommand
         return command;
 
         RepairRun CreateRun(ParseResult parsed, NodeConnection connection) =>
-            new(connection, parsed.GetValue(directories) ?? [], parsed.GetValue(backup) ?? [], parsed.GetValue(preferred))
+            new(connection, new(parsed.GetValue(directories) ?? [], parsed.GetValue(backup) ?? [], parsed.GetValue(preferred)))
             {
                 IsAddressTyped = parsed.GetResult("--address") is not null,
             };

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using Keva.Cli.Commands.Backups;
 using Keva.Cli.Commands.Gossip;
@@ -5,6 +6,7 @@ using Keva.Cli.Commands.Shell;
 using Keva.Cli.Commands.Spaces;
 using Keva.Cli.Printing;
 using Keva.Node.Base.Text;
+using Keva.Node.Recovery.Executor;
 using Keva.Node.Recovery.Repairs;
 
 namespace Keva.Cli.Commands.Repairs;
@@ -39,6 +41,20 @@ internal sealed class RepairText(IReadOnlyList<string> backupPaths)
         _ => "\nThe cluster has found further groups that need a repair. Run this command again.",
     };
 
+    public static string FormatDone(RepairStep.InDirectory step, DirectoryOutcome outcome)
+    {
+        var change = step is RepairStep.Adopt ? "can now join" : $"is now the cluster {outcome.Cluster}";
+        return $"{step.Node.Name} {change}{(outcome.FormerData is { } path ? $"; its former data is in {path}" : "")}";
+    }
+
+    /// <param name="source">The node from which a group was rebuilt.</param>
+    public string FormatDone(RepairStep.InCluster step, string? source) => step switch
+    {
+        RepairStep.RemoveLost removal => string.Join('\n', removal.Members.Select(member => $"{member} is no longer a member")),
+        RepairStep.Rebuild rebuild => $"{NameOf(rebuild.Group)} serves again, from {source}",
+        RepairStep.Restore restore => $"{NameOf(restore.Group)} serves again, from {NameOf(restore.Backup)}",
+    };
+
     private static string FormatList(string heading, IEnumerable<string> items) =>
         items.Select(item => $"- {item}").ToArray() is [_, ..] lines ? string.Join('\n', [heading, .. lines]) : "";
 
@@ -59,7 +75,9 @@ internal sealed class RepairText(IReadOnlyList<string> backupPaths)
 
     private static string NameOf(string group) => group.Length == 0 ? "main" : Terminal.OneLine(group);
 
-    private string NameOf(BackupInventory backup) => backupPaths.Count == 1 ? "the backup" : Terminal.OneLine(backup.Place);
+    private string NameOf(BackupInventory backup) => NameOf(BackupName.Of(backup));
+
+    private string NameOf(BackupName backup) => backupPaths.Count == 1 ? "the backup" : Terminal.OneLine(backup.Place);
 
     private string[] CellsOf(GroupSource source)
     {
@@ -119,6 +137,7 @@ internal sealed class RepairText(IReadOnlyList<string> backupPaths)
             $"back up {node.Name}, and make a new cluster of it, whose main group has the keys and tokens of {NameOf(backup)}. "
             + "Never do this if a majority of the old cluster may still run, even out of reach",
         RepairStep.Adopt { Node: var node } => $"prepare {node.Name} to join the recovered cluster, and first back up its data",
+        RepairStep.RestoreAll or RepairStep.SetAside => throw new UnreachableException("only a node moves its own directory aside"),
         RepairStep.RemoveLost { Members: var members } => $"remove {NameList.Join(members)} as lost for good",
         RepairStep.Rebuild { Group: var group } => $"rebuild {NameOf(group)} from its best replica",
         RepairStep.Restore { Group: var group, Backup: var backup, Force: true } =>

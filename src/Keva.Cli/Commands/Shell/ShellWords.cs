@@ -1,4 +1,5 @@
 using System.Text;
+using Keva.Node.Base.Text;
 
 namespace Keva.Cli.Commands.Shell;
 
@@ -72,8 +73,5 @@ internal static class ShellWords
     }
 
     /// <summary>Quotes a word if necessary, so that <see cref="Split"/> returns it as one word.</summary>
-    public static string Quote(string word) =>
-        word.Length > 0 && word.All(c => char.IsLetterOrDigit(c) || "-_./:=@,+%".Contains(c, StringComparison.Ordinal))
-            ? word
-            : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+    public static string Quote(string word) => ShellWord.Quote(word);
 }

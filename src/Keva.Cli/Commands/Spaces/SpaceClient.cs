@@ -147,10 +147,6 @@ internal sealed class SpaceClient(NodeConnection node)
             HaveSettled(spaces, isMoving: spaces.Any(space => space is { MovingTo: not null, Keys: not null }), sinceLastMove);
     }
 
-    /// <summary>Waits until a space that is being rebuilt or restored serves. Returns null if somebody deletes the space.</summary>
-    public Task<KevaSpace?> AwaitKeysAsync(string prefix, CancellationToken cancellation) =>
-        AwaitAsync(prefix, space => space is { IsRestoring: false, Keys: not null }, "waiting for", cancellation);
-
     /// <summary>Waits until the space meets a condition. Returns null if somebody deletes the space.</summary>
     public async Task<KevaSpace?> AwaitAsync(string prefix, Func<KevaSpace, bool> isDone, string activity, CancellationToken cancellation)
     {

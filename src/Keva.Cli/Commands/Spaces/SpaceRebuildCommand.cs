@@ -1,11 +1,13 @@
 using System.CommandLine;
 using System.Globalization;
 using Keva.Api;
+using Keva.Cli.Commands.Repairs;
 using Keva.Cli.Connection;
 using Keva.Cli.Outputs;
 using Keva.Cli.Printing;
 using Keva.Client;
 using Keva.Node.Base.Text;
+using Keva.Node.Recovery.Repairs;
 
 namespace Keva.Cli.Commands.Spaces;
 
@@ -53,7 +55,8 @@ internal static class SpaceRebuildCommand
     {
         var client = new SpaceClient(connection);
         var stopped = prefix is not null ? [prefix] : await client.FindStoppedAsync(cancellation);
-        var (plans, exitCode) = await AskEachAsync(client, stopped, nodesAreStopped: false, mayBeEmpty, cancellation);
+        var (plans, exitCode) = await AskEachAsync(
+            stopped, async group => await client.RebuildAsync(group, nodesAreStopped: false, mayBeEmpty, cancellation));
         if (plans.Count > 0 && !output.IsJson)
         {
             Terminal.Line(Describe(plans));
@@ -66,8 +69,11 @@ internal static class SpaceRebuildCommand
             return ExitCode.Usage;
         }
 
+        using var executor = OperatorMachine.CreateExecutor();
+        var cluster = new RemoteRepairCluster(connection);
         var (begun, laterCode) = await AskEachAsync(
-            client, plans.Select(plan => plan.Prefix), nodesAreStopped: true, mayBeEmpty, cancellation);
+            plans.Select(plan => plan.Prefix),
+            group => executor.TakeAsync(new RepairStep.Rebuild(group, mayBeEmpty), cluster, cancellation));
         foreach (var plan in begun)
         {
             var space = await client.AwaitServiceAsync(plan.Prefix, cancellation);
@@ -90,7 +96,7 @@ internal static class SpaceRebuildCommand
 
     /// <summary>A space that cannot be rebuilt does not keep the other spaces from being rebuilt.</summary>
     private static async Task<(List<RebuildModel> Answers, int ExitCode)> AskEachAsync(
-        SpaceClient client, IEnumerable<string> prefixes, bool nodesAreStopped, bool mayBeEmpty, CancellationToken cancellation)
+        IEnumerable<string> prefixes, Func<string, Task<RebuildModel?>> ask)
     {
         var answers = new List<RebuildModel>();
         var exitCode = ExitCode.Ok;
@@ -98,7 +104,7 @@ internal static class SpaceRebuildCommand
         {
             try
             {
-                answers.Add(await client.RebuildAsync(prefix, nodesAreStopped, mayBeEmpty, cancellation));
+                answers.Add((await ask(prefix))!);
             }
             catch (KevaException refusal) when (refusal.Code is not (KevaException.NoAnswer or "unauthenticated" or "no_leader"))
             {

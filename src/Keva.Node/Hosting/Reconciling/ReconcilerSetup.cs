@@ -1,6 +1,7 @@
 using Akka.Hosting;
 using Keva.Node.Contracts;
 using Keva.Node.Membership;
+using Keva.Node.Recovery.Executor;
 using Keva.Node.Recovery.Unattended;
 using Keva.Node.Security;
 using Keva.Node.Services.Operations;
@@ -27,9 +28,11 @@ internal sealed record ReconcilerSetup(
     /// <inheritdoc cref="BackupSurvey.RunAsync"/>
     public required Func<IReadOnlyList<string>, Task<BackupFindings>> SurveyBackups { get; init; }
 
-    /// <summary>Builds the newest state of a cluster in the node's backups. The result vanishes when it is closed.</summary>
+    /// <inheritdoc cref="RecoverySetup.BuildBackup"/>
     public required Func<string, Task<Stream>> BuildBackup { get; init; }
 
-    /// <summary>Stops the node, takes the step, and starts the node again. Null if the node's host cannot do that.</summary>
-    public required Action<RecoveryStep>? Restart { get; init; }
+    public required IRepairDirectory Directory { get; init; }
+
+    /// <inheritdoc cref="RecoverySetup.Restart"/>
+    public required Action? Restart { get; init; }
 }

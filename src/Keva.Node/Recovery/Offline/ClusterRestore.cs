@@ -67,11 +67,8 @@ internal sealed class ClusterRestore
     /// <summary>The spaces that wait for their keys, because they were skipped or are not in the backup.</summary>
     internal IReadOnlyList<string> WaitingSpaces { get; private set; } = [];
 
-    /// <summary>Called after each step, so that tests can simulate a crash there.</summary>
-    internal Action? StepDone { get; init; }
-
     /// <param name="path">The directory. It must be new, empty, or left by an unfinished restore.</param>
-    /// <param name="progress">Called after each batch of records; may be null.</param>
+    /// <param name="progress">Called after each batch of records, and after each other step; may be null.</param>
     /// <param name="cancellation">Cancels the restore. The directory is then left as it was before the restore.</param>
     /// <exception cref="IOException">
     /// The backup is incomplete or damaged, or the directory cannot be used or written. Nothing was created.
@@ -79,7 +76,7 @@ internal sealed class ClusterRestore
     public async Task RunAsync(string path, Action? progress, CancellationToken cancellation)
     {
         using var directory = RestoringDirectory.Begin(path);
-        StepDone?.Invoke();
+        progress?.Invoke();
         directory.Complete(await WriteAsync(new RestoringFiles(directory), progress, cancellation));
     }
 
@@ -93,9 +90,9 @@ internal sealed class ClusterRestore
         using var spaces = new RestoredSpaces(files, description.Spaces ?? [], without, (First, Revision, configuration), lastGroup);
         WaitingSpaces = [.. spaces.Waiting];
         await WriteCheckpointsAsync(files, spaces, without, progress, cancellation);
-        StepDone?.Invoke();
+        progress?.Invoke();
         await WriteJournalAsync(files, [GroupId.Zero, .. spaces.Groups]);
-        StepDone?.Invoke();
+        progress?.Invoke();
         var first = ClusterConfigurationCodec.Encode(configuration);
         return new NodeIdentity(self.Node, self.Name, self.Cluster.Value, first, IsAdmitted: true);
     }
@@ -109,7 +106,6 @@ internal sealed class ClusterRestore
         {
             await restored.AddAsync(await spaces.TakeAsync(Copy(records, without)));
             progress?.Invoke();
-            StepDone?.Invoke();
         }
 
         if (without.Unused is { } prefix)

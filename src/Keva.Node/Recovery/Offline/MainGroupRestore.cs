@@ -31,7 +31,9 @@ internal sealed class MainGroupRestore(BackupReader backup, BackupDescription de
     public async Task RunAsync(IStoppedDirectory directory, RaftMember self, ClusterId cluster, DateTimeOffset now)
     {
         using var journal = directory.OpenJournal();
-        var seen = (await journal.ReadAsync(GroupId.Zero)).HardState.Term;
+        var log = await journal.ReadAsync(GroupId.Zero);
+        directory.KeepOldFiles(log);
+        var seen = log.HardState.Term;
         var saved = new EntryId(new LogIndex(description.Main!.Index), new Term(description.Main.Term));
         var start = new EntryId(saved.Index.Next(), (seen > saved.Term ? seen : saved.Term).Next());
         var configuration = ClusterConfiguration.OfVoters([self], Math.Max(table.CommandVersion, CommandVersions.Floor));
@@ -78,7 +80,7 @@ internal sealed class MainGroupRestore(BackupReader backup, BackupDescription de
     private IEnumerable<(byte[] Key, byte[] Value)> SystemRecords(EntryId saved, Layout? layout, long revision, DateTimeOffset now)
     {
         var former = table.FormerClusters.Union([description.ClusterId], StringComparer.Ordinal);
-        var lastGroup = description.Groups.Max(group => group.Group);
+        var lastGroup = description.Groups.Select(group => group.Group).DefaultIfEmpty().Max();
         yield return (SystemKeys.RecoveredFrom.ToArray(), RecoveryOrigin.Encode(saved));
         yield return (SystemKeys.FormerClusters.ToArray(), FormerClusters.Encode(former));
         yield return (SystemKeys.Spaces.ToArray(), GroupCounter.Encode(GroupCounter.AfterLoss(lastGroup, now)));

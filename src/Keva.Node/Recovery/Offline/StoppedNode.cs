@@ -66,25 +66,20 @@ internal sealed class StoppedNode : IDisposable
         .Select(space => (space.Space.Name, space.Replica!.State))
         .Prepend((Name: "", recovery.State));
 
-    /// <summary>Called after each step of a recovery, so that tests can simulate a crash there.</summary>
-    internal Action? StepDone { get; init; }
+    /// <summary>The node with its addresses.</summary>
+    internal RaftMember Self => recovery.Configuration.Members[0];
+
+    /// <summary>After an interrupted recovery: the clusters that the node has left, although its state does not say so.</summary>
+    internal IEnumerable<string> UnrecordedFormerClusters => FormerClusters.OnlyInIdentity(recovery.State, directory.Identity);
 
     /// <param name="path">The node's working directory.</param>
     /// <exception cref="IOException">
     /// The directory is in use, incomplete, damaged, or belongs to no cluster. The message says which, and what to do.
     /// </exception>
-    public static Task<StoppedNode> OpenAsync(string path) => OpenAsync(path, StoppedJournal.Open);
-
-    /// <param name="path">The node's working directory.</param>
-    /// <param name="openJournal">Opens the journal, given the path of its file.</param>
-    /// <param name="stepDone">See <see cref="StepDone"/>.</param>
-    internal static async Task<StoppedNode> OpenAsync(
-        string path, Func<string, IJournalEvents, IJournal> openJournal, Action? stepDone = null) =>
-        await OpenAsync(new StoppedDirectory(WorkingDirectory.OpenExisting(path), openJournal), stepDone);
+    public static async Task<StoppedNode> OpenAsync(string path) => await OpenAsync(StoppedDirectory.Open(path));
 
     /// <param name="held">The directory. The result disposes of it, and so does a failure.</param>
-    /// <param name="stepDone">See <see cref="StepDone"/>.</param>
-    internal static async Task<StoppedNode> OpenAsync(IStoppedDirectory held, Action? stepDone = null)
+    internal static async Task<StoppedNode> OpenAsync(IStoppedDirectory held)
     {
         StoppedJournal? opened = null;
         try
@@ -100,7 +95,7 @@ internal sealed class StoppedNode : IDisposable
                 replicas.Add((space, await StoredGroup.FindAsync(space, plan.State.Spaces, one => ReadReplicaAsync(held, opened, one))));
             }
 
-            return new StoppedNode(held, opened, log, plan, replicas) { StepDone = stepDone };
+            return new StoppedNode(held, opened, log, plan, replicas);
         }
         catch
         {
@@ -180,11 +175,9 @@ internal sealed class StoppedNode : IDisposable
         }
 
         directory.FoundNewCluster(cluster.Value, ClusterConfigurationCodec.Encode(recovery.Configuration));
-        StepDone?.Invoke();
         try
         {
             await state.InstallAsync(recovery.Start, RevisionAfter(time), recovery.Configuration);
-            StepDone?.Invoke();
             await journal.WriteAsync(recovery.Write);
         }
         catch (StorageException exception)
@@ -196,17 +189,11 @@ internal sealed class StoppedNode : IDisposable
         }
     }
 
-    /// <summary>Like <see cref="RecoverAsync"/>, but group 0 gets its keys from the backup.</summary>
-    /// <param name="backup">The backup, read up to the end of its description.</param>
-    internal Task RestoreMainAsync(BackupReader backup, BackupDescription description, ClusterId cluster, DateTimeOffset time)
+    /// <summary>The table for a successor whose group 0 comes from a backup.</summary>
+    internal GroupTable CopyTable()
     {
-        directory.KeepOldFiles(log);
         string[] former = [.. FormerClusters.Of(recovery.State, directory.Identity), Survivor.Cluster.ToString()];
-        var table = GroupTable.Of(recovery.State, former, recovery.Configuration.CommandVersion);
-
-        // The restore opens the journal itself.
-        journal.Dispose();
-        return new MainGroupRestore(backup, description, table).RunAsync(directory, recovery.Configuration.Members[0], cluster, time);
+        return GroupTable.Of(recovery.State, former, recovery.Configuration.CommandVersion);
     }
 
     /// <summary>What the node has of each Raft group, as a running node would describe it.</summary>

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Keva.Node.Routing;
 using Keva.Store;
 
@@ -10,6 +11,10 @@ internal sealed record GroupTable(
 {
     /// <summary>The record of the layout; null if the cluster has never moved keys.</summary>
     public byte[]? Layout { get; init; }
+
+    /// <summary>The serializer does not check the elements of lists.</summary>
+    [JsonIgnore]
+    public bool IsWhole => Spaces.All(space => space is not null) && FormerClusters.All(id => id is not null);
 
     public static GroupTable Of(StateMachine main, IReadOnlyList<string> formerClusters, int commandVersion)
     {

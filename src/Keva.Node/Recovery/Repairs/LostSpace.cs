@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Node.Base.Text;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
@@ -60,14 +61,14 @@ internal sealed class LostSpace
     public IEnumerable<string> Prefixes => layout.PrefixesOf(Space.Name);
 
     /// <summary>What the operator must know before the space is rebuilt from a replica that <see cref="LacksMovedKeys"/>.</summary>
-    public static IEnumerable<string> RisksOfGaps =>
+    private static IEnumerable<string> RisksOfGaps =>
     [
         "The best replica has missed keys that moved into the group. Clients will take these keys for deleted.",
         .. Risks,
     ];
 
     /// <summary>What the operator must know before the space is rebuilt.</summary>
-    public static IEnumerable<string> Risks =>
+    private static IEnumerable<string> Risks =>
     [
         "Acknowledged writes that never reached the best replica are lost. Nobody knows how many.",
         "Writes that failed, or that were never answered, may take effect.",
@@ -75,7 +76,7 @@ internal sealed class LostSpace
     ];
 
     /// <summary>What the operator must know before a group without a survivor is rebuilt empty.</summary>
-    public static IEnumerable<string> RisksOfEmpty =>
+    private static IEnumerable<string> RisksOfEmpty =>
     [
         "All its keys are lost, and clients will take them for deleted.",
         "If you have a backup, restore the part instead. Later, only keva restore FILE --missing brings keys back.",
@@ -124,6 +125,31 @@ internal sealed class LostSpace
     /// <summary>Whether a backup of this cluster contains everything that any survivor has.</summary>
     public bool IsCoveredBy(uint group, EntryId applied) =>
         Best is null || (group == Space.Group && applied.IsAtLeastAsUpToDateAs(Best.Status.LastEntry!.Value));
+
+    public RebuildModel ToModel(bool isRebuilt)
+    {
+        var replicas = new List<SurvivorModel>();
+        foreach (var (node, status) in Survivors)
+        {
+            var last = status.LastEntry!.Value;
+            replicas.Add(new SurvivorModel(node.Name, last.Term.Value, last.Index.Value, status.Content?.Keys, status.NewestAt));
+        }
+
+        var risks = Best switch
+        {
+            null => RisksOfEmpty,
+            var best when LacksMovedKeys(best) => RisksOfGaps,
+            _ => Risks,
+        };
+        return new RebuildModel(
+            Prefix: Space.Name,
+            Rebuilt: isRebuilt,
+            From: Best?.Node.Name,
+            Removed: [.. Removed.Select(member => member.Name).Order(StringComparer.Ordinal)],
+            Replicas: replicas,
+            MayBeLost: [.. risks],
+            Prefixes: [.. Prefixes]);
+    }
 
     private static KevaFailure DescribeUnanswered(MemberView[] nodes)
     {

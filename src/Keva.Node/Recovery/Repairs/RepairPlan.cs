@@ -56,24 +56,57 @@ internal enum LossKind
 /// <param name="Node">The node that has the replica.</param>
 internal sealed record RepairLoss(LossKind Kind, string Group, string Node, ReplicaModel Replica);
 
+/// <param name="Place">The path of the file, or the node that builds the backup from its files.</param>
+internal sealed record BackupName(string Place, string ClusterId)
+{
+    public static BackupName Of(BackupInventory backup) => new(backup.Place, backup.Description.ClusterId);
+}
+
+/// <summary>Keva takes the steps in a directory and in a cluster. The operator takes the manual ones.</summary>
 internal closed record RepairStep
 {
-    /// <summary>Makes a new cluster of the stopped node.</summary>
-    public sealed record Recover(SurvivingNode Node) : RepairStep;
+    /// <summary>A change of a stopped node's directory.</summary>
+    public closed record InDirectory(NodeDirectory Node) : RepairStep;
 
-    /// <summary>Makes a new cluster, whose group 0 has the keys of the backup. The spaces and parts of the stopped node continue.</summary>
-    public sealed record RestoreMain(SurvivingNode Node, BackupInventory Backup) : RepairStep;
+    /// <summary>Makes the node the only member of a new cluster, the successor.</summary>
+    /// <param name="Lost">The id of the cluster that the successor replaces.</param>
+    public closed record Found(NodeDirectory Node, string Lost) : InDirectory(Node);
 
-    /// <summary>Prepares the stopped node to join a recovered cluster.</summary>
-    /// <param name="ClusterId">Null for the cluster that an earlier step of the plan makes.</param>
-    public sealed record Adopt(SurvivingNode Node, string? ClusterId) : RepairStep;
+    /// <summary>The successor continues with the node's data.</summary>
+    public sealed record Recover(NodeDirectory Node, string Lost) : Found(Node, Lost);
 
-    public sealed record RemoveLost(IReadOnlyList<string> Members) : RepairStep;
+    /// <summary>The successor's group 0 has the keys of the backup. The spaces and parts of the survivors continue.</summary>
+    public sealed record RestoreMain(NodeDirectory Node, string Lost, BackupName Backup) : Found(Node, Lost)
+    {
+        /// <summary>The table of the best survivor; null to read it from the node's directory.</summary>
+        public GroupTable? Table { get; init; }
+    }
 
-    public sealed record Rebuild(string Group) : RepairStep;
+    /// <summary>Moves the node's data aside. The successor has all keys of the backup on this node.</summary>
+    /// <param name="Backup">Null to begin without keys.</param>
+    public sealed record RestoreAll(NodeDirectory Node, string Lost, BackupName? Backup) : Found(Node, Lost);
+
+    /// <summary>Prepares the node to join a successor. The node keeps its replicas of spaces and parts.</summary>
+    /// <param name="ClusterId">Null for the cluster that an earlier step of the plan founds.</param>
+    public sealed record Adopt(NodeDirectory Node, string? ClusterId) : InDirectory(Node);
+
+    /// <summary>Moves the node's data aside, so that the node starts without data.</summary>
+    /// <param name="Cluster">The id of the cluster to which the data belongs.</param>
+    public sealed record SetAside(NodeDirectory Node, string Cluster) : InDirectory(Node);
+
+    /// <summary>A change of a cluster whose group 0 serves.</summary>
+    public closed record InCluster : RepairStep;
+
+    public sealed record RemoveLost(IReadOnlyList<string> Members) : InCluster;
+
+    /// <summary>Gives a space or a part a new Raft group.</summary>
+    public closed record ReplaceGroup(string Group) : InCluster;
+
+    /// <param name="MayBeEmpty">Whether the operator gives up the keys that no replica has.</param>
+    public sealed record Rebuild(string Group, bool MayBeEmpty = false) : ReplaceGroup(Group);
 
     /// <param name="Force">Whether the backup replaces a replica. The node sets that replica aside.</param>
-    public sealed record Restore(string Group, BackupInventory Backup, bool Force) : RepairStep;
+    public sealed record Restore(string Group, BackupInventory Backup, bool Force) : ReplaceGroup(Group);
 
     /// <summary>A step that only the operator can take. Keva makes a new plan afterwards.</summary>
     public closed record Manual : RepairStep;

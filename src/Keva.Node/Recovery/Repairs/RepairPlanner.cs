@@ -271,10 +271,13 @@ internal sealed class RepairPlanner
         }
 
         var stopped = others.Where(node => !node.IsRunning).ToArray();
+        var lost = basis.ClusterId!;
         return
         [
-            backup is null ? new RepairStep.Recover(basis) : new RepairStep.RestoreMain(basis, backup),
-            .. stopped.Select(node => new RepairStep.Adopt(node, ClusterId: null)),
+            backup is null
+                ? new RepairStep.Recover(basis.Stopped, lost)
+                : new RepairStep.RestoreMain(basis.Stopped, lost, BackupName.Of(backup)),
+            .. stopped.Select(node => new RepairStep.Adopt(node.Stopped, ClusterId: null)),
             new RepairStep.Start(basis, Seed: null),
             .. stopped.Select(node => new RepairStep.Start(node, basis)),
             .. others.Except(stopped).Select(node => new RepairStep.RepairOnNode(node, basis)),
@@ -287,7 +290,7 @@ internal sealed class RepairPlanner
         var former = nodes.Where(node => node.ClusterId is not null && node.ClusterId != basis!.ClusterId).ToArray();
         List<RepairStep> steps =
         [
-            .. former.Where(node => !node.IsRunning).Select(node => new RepairStep.Adopt(node, basis!.ClusterId)),
+            .. former.Where(node => !node.IsRunning).Select(node => new RepairStep.Adopt(node.Stopped, basis!.ClusterId)),
             .. nodes.Where(node => !node.IsRunning).OrderBy(node => !IsMember(node))
                 .Select(node => new RepairStep.Start(node, IsMember(node) ? null : basis)),
             .. former.Where(node => node.IsRunning).Select(node => new RepairStep.RepairOnNode(node, basis)),

@@ -86,6 +86,17 @@ internal sealed class ReplicaInventory(
         }
     }
 
+    /// <summary>Describes only the members and the log of group 0, and reads nothing from the disk.</summary>
+    public ReplicasModel DescribeMainGroup()
+    {
+        var view = views.Current;
+        StoredGroupModel[] groups = [new(RaftGroup.MainName, 0, Refill: null, DescribeMain(view, layout: null))];
+        return new ReplicasModel(view.SelfName, view.Self.ToString(), view.ClusterId, MembersOf(view), groups)
+        {
+            Quarantine = view.Quarantine?.Name,
+        };
+    }
+
     /// <summary>The table of spaces after all entries of this node's log; null if the log cannot be read now.</summary>
     public async Task<GroupTable?> CopyTableAsync()
     {
@@ -106,7 +117,8 @@ internal sealed class ReplicaInventory(
         var applied = store.AppliedIndex;
         var hosted = directory.Table;
         var table = (readsDisk ? await dormant.FindLaterTableAsync(applied) : null) ?? hosted;
-        List<StoredGroupModel> groups = [new(RaftGroup.MainName, 0, Refill: null, DescribeMain(view, table))];
+        var main = DescribeMain(view, GroupsWithoutLayout.LayoutToCopy(table));
+        List<StoredGroupModel> groups = [new(RaftGroup.MainName, 0, Refill: null, main)];
         foreach (var space in table.All.Where(space => !space.IsEnding).TakeWhile(_ => directory.Table.HasSameGroups(hosted)))
         {
             var replica = await StoredGroup.FindAsync(space, table, async one =>
@@ -115,21 +127,14 @@ internal sealed class ReplicaInventory(
         }
 
         var origin = RecoveryOrigin.Decode((await cluster.GetAsync(SystemKeys.RecoveredFrom, ReadConsistency.Stale)).Value.Span);
-        var members = view.Members.Select(member => new KnownMemberModel(
-            member.Id.ToString(),
-            member.Name,
-            member.PeerAddress,
-            member.HttpAddress,
-            member.Tls?.NameOf(),
-            Joining: !view.IsMember(member.Id),
-            Silent: member.Standing == MemberStanding.Silent));
+        var members = MembersOf(view);
         var recoveredFrom = origin is { } entry ? ModelOf(entry) : null;
         var former = FormerMembersOf(table, view);
         var formerIds = await FormerClusters.ReadAsync(cluster);
 
         // A node that catches up with group 0 may have learned that a space was created, deleted or replaced.
         return directory.Table.HasSameGroups(hosted)
-            ? new ReplicasModel(view.SelfName, view.Self.ToString(), view.ClusterId, [.. members], groups, recoveredFrom, former, formerIds)
+            ? new ReplicasModel(view.SelfName, view.Self.ToString(), view.ClusterId, members, groups, recoveredFrom, former, formerIds)
             {
                 Quarantine = view.Quarantine?.Name,
             }
@@ -150,6 +155,18 @@ internal sealed class ReplicaInventory(
             : Describe(status);
     }
 
+    private static KnownMemberModel[] MembersOf(ClusterView view) =>
+    [
+        .. view.Members.Select(member => new KnownMemberModel(
+            member.Id.ToString(),
+            member.Name,
+            member.PeerAddress,
+            member.HttpAddress,
+            member.Tls?.NameOf(),
+            Joining: !view.IsMember(member.Id),
+            Silent: member.Standing == MemberStanding.Silent)),
+    ];
+
     private static KnownMemberModel[] FormerMembersOf(SpaceTable table, ClusterView view) =>
     [
         .. table.All.SelectMany(space => SpaceMembers.Known(space).Members.Concat(SpaceMembers.Wanted(space).Members))
@@ -169,7 +186,7 @@ internal sealed class ReplicaInventory(
         : null;
 
     // Without a leader, a restarted node has applied only its checkpoint. So it cannot count its keys.
-    private ReplicaModel? DescribeMain(ClusterView view, SpaceTable table)
+    private ReplicaModel? DescribeMain(ClusterView view, Layout? layout)
     {
         if (views.Statistics is not { } log || view.Health.Voters == 0)
         {
@@ -185,6 +202,6 @@ internal sealed class ReplicaInventory(
             isApplied ? store.Keys : null,
             store.Revision,
             newestAt(),
-            Encode(GroupsWithoutLayout.LayoutToCopy(table)));
+            Encode(layout));
     }
 }

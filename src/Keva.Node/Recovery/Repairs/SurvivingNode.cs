@@ -17,6 +17,9 @@ internal sealed record SurvivingNode(ReplicasModel Replicas, string? Directory)
 
     public bool IsRunning => Directory is null;
 
+    /// <summary>Only for a node that does not run.</summary>
+    public NodeDirectory Stopped => new(Name, Directory!);
+
     public bool IsInQuarantine => Replicas.Quarantine is not null;
 
     /// <summary>The node's replica of group 0; null if the node has yet to join its cluster.</summary>

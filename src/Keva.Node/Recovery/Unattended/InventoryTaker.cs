@@ -1,42 +1,49 @@
 using Keva.Node.Configuration;
-using Keva.Node.Contracts;
 using Keva.Node.Recovery.Repairs;
 
 namespace Keva.Node.Recovery.Unattended;
 
 /// <summary>Makes this node's <see cref="NodeInventory"/>.</summary>
-internal sealed class InventoryTaker(ClusterViewHolder views, ReplicaInventory replicas)
+internal sealed class InventoryTaker(RecoverySetup setup)
 {
     // A copy of group 0 is expensive, and its log does not change without a leader.
     private (long Term, long Index, GroupTable Table)? copied;
 
-    public required InventoryExchange Exchange { get; init; }
+    /// <summary>Describes only group 0 and the backups, and so reads no replica from the disk.</summary>
+    public NodeInventory Summarize(DesiredState desired, BackupFindings findings) => new(setup.Replicas.DescribeMainGroup(), desired)
+    {
+        HasLeader = !setup.Views.Current.Leader.IsNone,
+        IsBlank = setup.Views.IsBlank,
+        Saved = findings.Saved,
+        Backup = findings.Newest?.Description,
+        BackupFits = findings.Newest?.Fits == true,
+        HasProblem = findings.Problem is not null,
+    };
 
-    /// <inheritdoc cref="BackupSurvey.RunAsync"/>
-    public required Func<IReadOnlyList<string>, Task<BackupFindings>> SurveyBackups { get; init; }
-
-    /// <summary>Returns null if the node cannot describe all its replicas now.</summary>
-    public async Task<NodeInventory?> TakeAsync(DesiredState desired, BackupFindings findings)
+    /// <summary>Returns only a summary if the node cannot describe all its replicas now, or if gossip cannot carry them.</summary>
+    public async Task<NodeInventory> TakeAsync(DesiredState desired, BackupFindings findings)
     {
         // A survivor that has just joined does not know yet to which groups its replicas belong.
-        var hasLeader = !views.Current.Leader.IsNone;
-        if (hasLeader && !views.WasReady)
+        var isJoining = !setup.Views.Current.Leader.IsNone && !setup.Views.WasReady;
+        var replicas = isJoining ? null : (await setup.Replicas.DescribeAsync()).Replicas;
+        var summary = Summarize(desired, findings);
+        if (replicas is null)
         {
-            return null;
+            return summary;
         }
 
-        var (described, _) = await replicas.DescribeAsync();
-        if (described is null)
+        var complete = summary with { Replicas = replicas, IsComplete = true };
+        if (complete is { HasLeader: false, Log.Last: var last })
         {
-            return null;
+            if (await CopyTableAsync(last.Term, last.Index) is not { } table)
+            {
+                return summary;
+            }
+
+            complete = complete with { Table = table };
         }
 
-        return new NodeInventory(described, desired)
-        {
-            Backup = findings.Newest?.Description,
-            HasProblem = findings.Problem is not null,
-            Table = !hasLeader && described.Groups[0].Replica is { } main ? await CopyTableAsync(main.Last.Term, main.Last.Index) : null,
-        };
+        return InventoryExchange.CanCarry(complete) ? complete : summary;
     }
 
     private async Task<GroupTable?> CopyTableAsync(long term, long index)
@@ -46,7 +53,7 @@ internal sealed class InventoryTaker(ClusterViewHolder views, ReplicaInventory r
             return known.Table;
         }
 
-        var table = await replicas.CopyTableAsync();
+        var table = await setup.Replicas.CopyTableAsync();
         copied = table is null ? null : (term, index, table);
         return table;
     }

@@ -1,40 +1,34 @@
 using System.Globalization;
 using Keva.Node.Base.Text;
 using Keva.Node.Configuration;
+using Keva.Node.Recovery.Executor;
+using Keva.Node.Recovery.Repairs;
 
 namespace Keva.Node.Recovery.Unattended;
 
 /// <summary>
-/// Decides from the nodes' reports whether a cluster is lost, and whether a successor may be founded now. <see cref="SuccessorChoice"/>
-/// then finds the node. Nodes with the same reports reach the same verdict.
+/// Decides from the nodes' inventories whether a cluster is lost, and whether a successor may be founded now. <see cref="SuccessorChoice"/>
+/// then finds the node. Nodes with the same inventories reach the same verdict.
 /// </summary>
 /// <param name="expected">The founders and the desired members. All of them must answer.</param>
-/// <param name="reports">By the names of the nodes, in the order of these names.</param>
-internal sealed class LossJudge(DesiredState desired, IReadOnlyList<string> expected, SortedDictionary<string, LossReport> reports)
+/// <param name="nodes">The nodes without a leader, in the order of their names.</param>
+internal sealed class LossJudge(DesiredState desired, IReadOnlyList<string> expected, IReadOnlyList<NodeInventory> nodes)
 {
-    /// <summary>By the names of the nodes.</summary>
-    public IReadOnlyDictionary<string, NodeInventory> Inventories { get; init; } =
-        new Dictionary<string, NodeInventory>(StringComparer.Ordinal);
+    private readonly SurvivingLog[] logs = [.. nodes.Select(node => SurvivingLog.Of(node, nodes)).OfType<SurvivingLog>()];
 
-    private IEnumerable<SavedCluster> Saved => reports.Values.SelectMany(report => report.Saved);
-
-    private IEnumerable<SurvivingLog> Logs => reports.Values.Select(report => report.Log).OfType<SurvivingLog>();
+    private IEnumerable<SavedCluster> Saved => nodes.SelectMany(node => node.Saved);
 
     // A node that was down may count voters that have since been removed. So only the newest log of each cluster decides.
-    private IEnumerable<SurvivingLog> NewestLogs => Logs.GroupBy(log => log.Cluster, StringComparer.Ordinal)
-        .Select(logs => logs.MaxBy(log => (log.Last.Term, log.Last.Index, log.HasMajority))!);
+    private IEnumerable<SurvivingLog> NewestLogs => logs.GroupBy(log => log.Cluster, StringComparer.Ordinal)
+        .Select(same => same.MaxBy(log => (log.Last.Term, log.Last.Index, log.HasMajority))!);
 
-    private string[] Silent => [.. expected.Where(name => !reports.ContainsKey(name))];
-
-    // Only an expected node may act. The other nodes would not wait for an unexpected node while it acts.
-    private Dictionary<string, LossReport> Candidates =>
-        reports.Where(report => expected.Contains(report.Key, StringComparer.Ordinal)).ToDictionary(StringComparer.Ordinal);
+    private string[] Silent => [.. expected.Except(nodes.Select(node => node.Name), StringComparer.Ordinal)];
 
     public LossVerdict Judge()
     {
         if (desired.Lost is not { } lost)
         {
-            return Logs.Any() ? JudgeSurvivors() : JudgeEmptyNodes();
+            return logs.Length > 0 ? JudgeSurvivors() : JudgeEmptyNodes();
         }
 
         return FindObstacle(lost) is { } obstacle ? LossVerdict.Wait(desired, obstacle) : Choose(lost);
@@ -47,14 +41,14 @@ internal sealed class LossJudge(DesiredState desired, IReadOnlyList<string> expe
             return new LossVerdict(Reason: null);
         }
 
-        var cluster = Logs.First().Cluster;
+        var cluster = logs[0].Cluster;
         if (Silent is [_, ..] silent)
         {
             var reason = $"this node finds no leader of the cluster {cluster}, and has no report from {NameList.Join(silent)}";
             return new LossVerdict($"{reason}. {ToStart()}") { IsOrdinary = true };
         }
 
-        var loss = $"the cluster {cluster} has no majority, because only {NamesWith(report => report.Log is not null)} can offer its data. "
+        var loss = $"the cluster {cluster} has no majority, because only {NamesWith(node => node.Log is not null)} can offer its data. "
             + $"Unless the other nodes get their data back, the cluster is lost. {RecoveryAdvice.ToRecover(cluster, desired)}";
         return new LossVerdict(DescribeSilentVoter() ?? loss);
     }
@@ -62,7 +56,7 @@ internal sealed class LossJudge(DesiredState desired, IReadOnlyList<string> expe
     private LossVerdict JudgeEmptyNodes()
     {
         var saved = Saved.MaxBy(one => one.At)?.Id;
-        var joined = reports.Values.Select(report => report.Joins).FirstOrDefault(id => id is not null);
+        var joined = nodes.FirstOrDefault(node => node.IsBlank)?.Replicas.ClusterId;
         var silent = Silent;
         if (joined is not null && silent.Length > 0)
         {
@@ -87,12 +81,12 @@ internal sealed class LossJudge(DesiredState desired, IReadOnlyList<string> expe
             return new LossVerdict($"no node that was found has data, but there are backups of the cluster {saved}. {advice}");
         }
 
-        if (NamesWith(report => report.HasProblem) is { } damaged)
+        if (NamesWith(node => node.HasProblem) is { } damaged)
         {
             return new LossVerdict($"{damaged} cannot read its backups, which may have the keys of a lost cluster; see its log");
         }
 
-        if (NamesWith(report => report.Desired.Members > expected.Count) is { } others)
+        if (NamesWith(node => node.Desired.Members > expected.Count) is { } others)
         {
             return new LossVerdict($"the desired state has more members on {others}") { IsOrdinary = true };
         }
@@ -130,10 +124,11 @@ internal sealed class LossJudge(DesiredState desired, IReadOnlyList<string> expe
     {
         if (Silent is [_, ..] silent)
         {
-            return $"there is no report from {NameList.Join(silent)}. Nodes report only while they run, and have no leader. {ToStart()}";
+            return $"there is no report from {NameList.Join(silent)}. "
+                + $"Nodes report only while they run this release, and have no leader. {ToStart()}";
         }
 
-        if (NamesWith(report => report.Desired != desired) is { } late)
+        if (NamesWith(node => node.Desired != desired) is { } late)
         {
             return $"the desired state differs on {late}";
         }
@@ -156,7 +151,7 @@ internal sealed class LossJudge(DesiredState desired, IReadOnlyList<string> expe
     {
         var lostAt = TimeOf(lost);
         var discardedAt = TimeOf(desired.Discarded);
-        return Logs.Select(log => log.Cluster)
+        return logs.Select(log => log.Cluster)
             .Concat(Saved.Where(IsLater).OrderByDescending(saved => saved.At).Select(saved => saved.Id))
             .FirstOrDefault(id => id != lost && id != desired.Discarded);
 
@@ -179,28 +174,32 @@ internal sealed class LossJudge(DesiredState desired, IReadOnlyList<string> expe
     {
         if (desired.StartsEmpty)
         {
-            var step = new RecoveryStep(RecoveryAction.StartEmpty, lost);
-            return new LossVerdict($"{expected[0]} {step}", expected[0], step);
+            return LossVerdict.Act(new RepairStep.RestoreAll(NodeDirectory.Own(expected[0]), lost, Backup: null), plan: null);
         }
 
-        var candidates = Candidates;
-        var choice = new SuccessorChoice(desired, candidates, Inventories).Choose();
+        if (NamesWith(node => IsExpected(node) && !node.IsComplete) is { } unknown)
+        {
+            return LossVerdict.Wait(
+                desired, $"the replicas of {unknown} are not known yet. If that lasts, use {RecoveryAdvice.ManualRepair}");
+        }
+
+        // Only an expected node may act. The other nodes would not wait for an unexpected node while it acts.
+        var candidates = nodes.Where(IsExpected).ToArray();
+        var choice = new SuccessorChoice(desired, candidates).Choose();
         if (desired.Source is { } source)
         {
             // If backups are damaged and the operator names the best node as the source, that only permits the recovery to go on.
-            var isConsent = candidates.Values.Any(report => report.HasProblem) && (choice.IsPending || choice.Node == source);
-            var named = candidates.Where(report => report.Key == source).ToDictionary(StringComparer.Ordinal);
-            return isConsent ? choice : new SuccessorChoice(desired, named, Inventories) { IsNamed = true }.Choose();
+            var isConsent = candidates.Any(node => node.HasProblem) && choice.Best == source;
+            return isConsent ? choice : new SuccessorChoice(desired, Array.FindAll(candidates, node => node.Name == source)).Choose();
         }
 
-        var outsiders = reports.Where(other => !candidates.ContainsKey(other.Key) && other.Value is not { Log: null, Offer: null });
-        if (outsiders.Select(other => other.Key).FirstOrDefault() is { } outsider)
+        if (nodes.FirstOrDefault(node => !IsExpected(node) && node is not { Log: null, Backup: null }) is { Name: var outsider })
         {
             return LossVerdict.Wait(
                 desired, $"{outsider} may have the newest state, but is no desired member. Raise the number of members, or name a source");
         }
 
-        if (NamesWith(report => report.HasProblem) is not { } damaged)
+        if (NamesWith(node => node.HasProblem) is not { } damaged)
         {
             return choice;
         }
@@ -210,9 +209,11 @@ internal sealed class LossJudge(DesiredState desired, IReadOnlyList<string> expe
             : new LossVerdict($"{choice.Reason}. Some backups on {damaged} cannot be used; the log there says why");
     }
 
-    private string? NamesWith(Func<LossReport, bool> matches)
+    private bool IsExpected(NodeInventory node) => expected.Contains(node.Name, StringComparer.Ordinal);
+
+    private string? NamesWith(Func<NodeInventory, bool> matches)
     {
-        var names = reports.Where(one => matches(one.Value)).Select(one => one.Key).ToArray();
+        var names = nodes.Where(matches).Select(node => node.Name).ToArray();
         return names.Length > 0 ? NameList.Join(names) : null;
     }
 }

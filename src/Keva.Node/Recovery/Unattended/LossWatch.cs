@@ -1,49 +1,47 @@
 using Akka.Actor;
-using Akka.Hosting;
-using Keva.Api;
-using Keva.Node.Base;
 using Keva.Node.Configuration;
 using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
-using Keva.Node.Gateway;
 using Keva.Node.Gossip;
-using Keva.Raft;
+using Keva.Node.Recovery.Executor;
+using Keva.Node.Recovery.Repairs;
 
 namespace Keva.Node.Recovery.Unattended;
 
 /// <summary>
-/// Exchanges reports with the other nodes while this node has no leader, and finds this node's part in a recovery. A node acts only if it
-/// has voted for itself throughout a query in which all others have voted for it. So two nodes never both act.
+/// Exchanges inventories with the other nodes while this node has no leader, and finds this node's step in a recovery. A node acts only if
+/// it has voted for itself throughout a round in which all others have voted for it. So two nodes never both act.
 /// </summary>
-internal sealed class LossWatch(
-    ClusterViewHolder views, IReadOnlyActorRegistry actors, ForeignSeeds foreign, InventoryTaker stock, TimeProvider clock)
+internal sealed class LossWatch(RecoverySetup setup, InventoryTaker taker, InventoryExchange exchange)
 {
-    private const string Topic = "keva-loss-report";
-
     private static readonly TimeSpan ActorTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly GossipBoard board = new(actors, clock);
-    private SortedDictionary<string, LossReport> reports = new(StringComparer.Ordinal);
+    private readonly ClusterViewHolder views = setup.Views;
+    private readonly TimeProvider clock = setup.Clock;
+
+    // The nodes without a leader, as of the last round. Empty before the first round.
+    private NodeInventory[] nodes = [];
     private string? vote;
 
-    private IActorRef Gossip => actors.Get<SerfActor>();
+    private IActorRef Gossip => setup.Actors.Get<SerfActor>();
 
-    private string[] OtherClusters => [.. foreign.ClustersAt(clock.GetElapsedTime(0)).Select(id => id.ToString())];
+    private NodeDirectory Self => NodeDirectory.Own(views.Current.SelfName);
 
-    /// <summary>A node that does not report keeps all other nodes from acting.</summary>
+    private string[] OtherClusters => [.. setup.ForeignSeeds.ClustersAt(clock.GetElapsedTime(0)).Select(id => id.ToString())];
+
+    /// <summary>A node that shares no inventory keeps all other nodes from acting.</summary>
     public void Withdraw()
     {
-        if (reports.Count > 0)
+        if (nodes.Length > 0)
         {
-            reports.Clear();
+            nodes = [];
             vote = null;
-            board.Post(Topic, note: null);
-            stock.Exchange.Withdraw();
+            exchange.Withdraw();
         }
     }
 
     /// <summary>Looks whether another cluster has replaced this node's cluster. Returns the step that follows from that.</summary>
-    public async Task<RecoveryStep?> FollowSuccessorAsync(DesiredState desired)
+    public async Task<RepairStep.InDirectory?> FollowSuccessorAsync(DesiredState desired)
     {
         Gossip.Tell(ProbeSeeds.Instance);
         var view = views.Current;
@@ -53,11 +51,12 @@ internal sealed class LossWatch(
             return null;
         }
 
-        // Only an operator's order makes such an id. The order may be gone, if this node was stopped for long.
+        // Only an operator's order or command makes such an id. The order may be gone, if this node was stopped for long.
         if (Array.FindAll(others, id => SuccessorId.Follows(id, own)) is [var successor])
         {
-            var mayJoin = views.IsBlank || (SuccessorId.IsRepaired(successor, own) && view.Quarantine is null);
-            return mayJoin ? new RecoveryStep(RecoveryAction.Join, successor) : new RecoveryStep(RecoveryAction.SetAside, own);
+            var continuesLogs = SuccessorId.KindOf(successor, own) != SuccessorKind.Restored;
+            var mayJoin = views.IsBlank || (continuesLogs && view.Quarantine is null);
+            return mayJoin ? new RepairStep.Adopt(Self, successor) : new RepairStep.SetAside(Self, own);
         }
 
         if (others is not [var only])
@@ -71,10 +70,10 @@ internal sealed class LossWatch(
         {
             if (views.IsBlank)
             {
-                return new RecoveryStep(RecoveryAction.Join, only);
+                return new RepairStep.Adopt(Self, only);
             }
 
-            return DescribeLog(view) is { HasMajority: true } ? null : new RecoveryStep(RecoveryAction.SetAside, own);
+            return MayElectLeader() ? null : new RepairStep.SetAside(Self, own);
         }
 
         // A replacement has met the survivor before a repair, and now nobody is left who could admit it.
@@ -85,7 +84,7 @@ internal sealed class LossWatch(
         }
 
         var lacksMembers = await LacksMembersAsync();
-        return lacksMembers ? new RecoveryStep(RecoveryAction.Join, only) : null;
+        return lacksMembers ? new RepairStep.Adopt(Self, only) : null;
     }
 
     /// <summary>The verdict has a step only if this node is to found the successor now.</summary>
@@ -93,38 +92,22 @@ internal sealed class LossWatch(
     public async Task<LossVerdict> ConferAsync(DesiredState desired, IReadOnlyList<string> expected)
     {
         var recovers = desired is { Lost: not null, StartsEmpty: false };
-        var findings = await stock.SurveyBackups(recovers ? [desired.Lost!] : []);
-        var problem = findings.Problem;
-        var view = views.Current;
-        var own = new LossReport(view.Self.ToString(), desired, findings.Saved)
+        var findings = await setup.SurveyBackups(recovers ? [desired.Lost!] : []);
+        var own = recovers ? await taker.TakeAsync(desired, findings) : taker.Summarize(desired, findings);
+        if (own.HasLeader)
         {
-            Log = DescribeLog(view),
-            Joins = views.IsBlank ? view.ClusterId : null,
-            Offer = findings.Newest is null ? null : OfferOf(findings.Newest),
-            HasProblem = problem is not null,
-            Vote = vote,
-        };
-        Action? collectInventories = null;
-        if (recovers)
-        {
-            var inventory = await stock.TakeAsync(desired, findings);
-            collectInventories = await stock.Exchange.BeginAsync(inventory);
+            return new LossVerdict("this node has just found a leader") { IsOrdinary = true };
         }
 
-        reports = await QueryAsync(own);
-        collectInventories?.Invoke();
-        reports[view.SelfName] = own;
+        var round = await exchange.ShareAsync(own with { Vote = vote }, isObsolete: () => !views.Current.Leader.IsNone);
+        nodes = [.. exchange.Recent.Where(node => !node.HasLeader)];
+        var verdict = new LossJudge(desired, expected, nodes).Judge();
+        vote = views.Current.Leader.IsNone ? verdict.Step?.Node.Name : null;
 
-        // This node's log may have found its majority in this very query.
-        reports[view.SelfName] = own with { Log = DescribeLog(view) };
-        var verdict = new LossJudge(desired, expected, reports) { Inventories = stock.Exchange.Current }.Judge();
-        vote = views.Current.Leader.IsNone ? verdict.Node : null;
-        var isChosen = vote == view.SelfName && reports.Values.All(report => report.Vote == vote);
-        return Explain(verdict, desired, expected, problem) with { Step = isChosen ? verdict.Step : null };
+        // An inventory of an earlier round may have a vote that its node has changed since.
+        var isChosen = vote == own.Name && nodes.All(node => node.Vote == vote && round.Any(fresh => fresh.Name == node.Name));
+        return Explain(verdict, desired, expected, findings.Problem) with { Step = isChosen ? verdict.Step : null };
     }
-
-    private static SavedOffer OfferOf(BuiltState state) =>
-        new(state.Description.Revision, state.Description.Main ?? new LogEntryModel(0, 0), state.Fits);
 
     private LossVerdict Explain(LossVerdict verdict, DesiredState desired, IReadOnlyList<string> expected, string? problem)
     {
@@ -144,8 +127,9 @@ internal sealed class LossWatch(
     // The first node is never scaled away. If it is in another cluster, together with all missing nodes, this node has old data.
     private string? DescribeReplacement(IReadOnlyList<string> expected)
     {
-        var silent = expected.Count(name => !reports.ContainsKey(name));
-        var isOutside = !reports.ContainsKey(expected[0]) && foreign.SeedsAt(clock.GetElapsedTime(0)).Count >= silent;
+        var silent = expected.Except(nodes.Select(node => node.Name), StringComparer.Ordinal).ToArray();
+        var foreignSeeds = setup.ForeignSeeds.SeedsAt(clock.GetElapsedTime(0));
+        var isOutside = silent.Contains(expected[0], StringComparer.Ordinal) && foreignSeeds.Count >= silent.Length;
         if (!isOutside || OtherClusters is not [var other] || views.Current.ClusterId is not { } own)
         {
             return null;
@@ -161,43 +145,9 @@ internal sealed class LossWatch(
             + $"{RecoveryAdvice.Set("abandon", own)}. This node then keeps its data in another directory, and joins";
     }
 
-    private SurvivingLog? DescribeLog(ClusterView view)
-    {
-        if (view is not { ClusterId: { } cluster, Quarantine: null, Health.Voters: > 0 } || views.Statistics is not { } log)
-        {
-            return null;
-        }
-
-        var missing = view.Health.Members.Where(member => member.Id != view.Self && !HasReportedLog(member.Name, member.Id));
-
-        // Until this node has asked the others, it assumes the best.
-        var hasMajority = reports.Count == 0 || view.Health.CanHaveMajorityWithout([.. missing.Select(member => member.Id)]);
-        var silent = missing.Where(member => member.IsVoter && !reports.ContainsKey(member.Name)).Select(member => member.Name)
-            .Order(StringComparer.Ordinal)
-            .LastOrDefault();
-        return new SurvivingLog(cluster, new LogEntryModel(log.LastTerm, log.LastIndex), hasMajority, silent);
-    }
-
-    private bool HasReportedLog(string name, NodeId id) =>
-        reports.TryGetValue(name, out var report) && report.Log is not null && report.Node == id.ToString();
-
-    private async Task<SortedDictionary<string, LossReport>> QueryAsync(LossReport own)
-    {
-        var bytes = own.Encode();
-        board.Post(Topic, bytes.Length <= LossReport.MaxBytes ? bytes : null);
-        var collect = await board.AskAsync(Topic);
-        await Polling.UntilAsync(() => !views.Current.Leader.IsNone, GossipBoard.QueryTime, clock);
-        var answers = new SortedDictionary<string, LossReport>(StringComparer.Ordinal);
-        foreach (var answer in collect())
-        {
-            if (LossReport.Decode(answer.Payload.Span) is { } report)
-            {
-                answers[answer.From] = report;
-            }
-        }
-
-        return answers;
-    }
+    // Until this node has asked the others, it assumes the best.
+    private bool MayElectLeader() =>
+        Array.Find(nodes, node => node.Name == Self.Name) is not { } own || SurvivingLog.Of(own, nodes) is { HasMajority: true };
 
     // A repaired node still answers the pings of its former cluster, so gossip may keep calling it alive.
     private async Task<bool> LacksMembersAsync()
@@ -208,7 +158,7 @@ internal sealed class LossWatch(
             return false;
         }
 
-        var foreignSeeds = foreign.SeedsAt(clock.GetElapsedTime(0));
+        var foreignSeeds = setup.ForeignSeeds.SeedsAt(clock.GetElapsedTime(0));
         var peers = pool.Members
             .ExceptBy(foreignSeeds, member => member.Address.ToString(), StringComparer.Ordinal)
             .Select(MemberTags.Read);

@@ -8,21 +8,51 @@ using Keva.Node.Recovery.Repairs;
 
 namespace Keva.Node.Recovery.Unattended;
 
-/// <summary>What a node can give to each Raft group. The <see cref="RepairPlanner"/> chooses among the inventories of all nodes.</summary>
+/// <param name="At">The time of the newest backup, in seconds since 1970.</param>
+internal sealed record SavedCluster(string Id, long At);
+
+/// <summary>
+/// What a node has, and what it wants. This is all that the nodes tell each other about a loss. The <see cref="LossJudge"/> reads in the
+/// inventories whether a cluster is lost, and the <see cref="RepairPlanner"/> chooses the sources among them.
+/// </summary>
 /// <param name="Desired">The desired state, as the node has last read it.</param>
 internal sealed record NodeInventory(ReplicasModel Replicas, DesiredState Desired)
 {
     // Ten times the inventory of a node with the greatest number of spaces.
     private const int MaxBytes = 16 << 20;
 
+    /// <summary>Whether the replicas include those of spaces and parts. A node reads these only for an ordered recovery.</summary>
+    public bool IsComplete { get; init; }
+
+    public bool HasLeader { get; init; }
+
+    /// <summary>Whether the node has tried to join its cluster, and has no data of it yet.</summary>
+    public bool IsBlank { get; init; }
+
+    /// <summary>The latest clusters that have keys in the node's backups.</summary>
+    public required IReadOnlyList<SavedCluster> Saved { get; init; }
+
     /// <summary>The newest state of the lost cluster in the node's backups; null if they have none.</summary>
     public BackupDescription? Backup { get; init; }
+
+    /// <summary>Whether the node has the memory for all keys of <see cref="Backup"/>.</summary>
+    public bool BackupFits { get; init; }
 
     /// <summary>Whether the node's backups may have had a later state, which cannot be read.</summary>
     public bool HasProblem { get; init; }
 
-    /// <summary>Only while group 0 has no leader: the table in the node's replica.</summary>
+    /// <summary>The table in the node's <see cref="Log"/>, if the inventory is complete and the node has no leader.</summary>
     public GroupTable? Table { get; init; }
+
+    /// <summary>The node that should found the successor, in this node's opinion.</summary>
+    public string? Vote { get; init; }
+
+    [JsonIgnore]
+    public string Name => Replicas.Node;
+
+    /// <summary>The node's replica of group 0; null if the node has no data of any cluster, or is in quarantine.</summary>
+    [JsonIgnore]
+    public ReplicaModel? Log => Replicas is { ClusterId: not null, Quarantine: null, Groups: [var main, ..] } ? main.Replica : null;
 
     /// <summary>Returns null if the bytes are no inventory.</summary>
     public static NodeInventory? Decode(byte[] bytes)
@@ -71,9 +101,14 @@ internal sealed record NodeInventory(ReplicasModel Replicas, DesiredState Desire
     private bool IsValid()
     {
         var hasGroups = Replicas.Groups is [_, ..] && Replicas.Groups.All(group => group is not null && HasVoters(group.Replica));
-        var hasMembers = Replicas.Members.All(member => member is not null);
-        var hasTable = Table is null || (Table.Spaces.All(space => space is not null) && Table.FormerClusters.All(id => id is not null));
-        return hasGroups && hasMembers && hasTable && (Backup is null || BackupDescription.Decode(Backup.Encode()) is not null);
+        if (!hasGroups || Replicas.Members.Any(member => member is null) || Saved.Any(saved => saved is null))
+        {
+            return false;
+        }
+
+        var needsTable = IsComplete && !HasLeader && Log is not null;
+        var hasTable = Table?.IsWhole ?? !needsTable;
+        return hasTable && (Backup is null || BackupDescription.Decode(Backup.Encode()) is not null);
 
         static bool HasVoters(ReplicaModel? replica) => replica is null || replica.Voters.All(set => set is not null);
     }

@@ -1,11 +1,28 @@
 using Keva.Node.Configuration;
+using Keva.Node.Recovery.Repairs;
+using Keva.Node.Telemetry.Warnings;
 
 namespace Keva.Node.Recovery.Unattended;
 
-/// <summary>The sentences that tell an operator what to write into the desired state.</summary>
+/// <summary>The sentences that tell an operator what a node does, and what to write into the desired state.</summary>
 internal static class RecoveryAdvice
 {
     public const string ManualRepair = "keva cluster repair";
+
+    public static readonly Finding IdleOrder = new(
+        "The desired state calls this cluster lost, but the cluster has a majority, and nothing is left to recover.",
+        "Remove recover, abandon and source from the desired state. Otherwise the nodes act on them after the next loss.");
+
+    /// <summary>What a node does, such as "joins the cluster 3f…".</summary>
+    public static string Describe(RepairStep.InDirectory step) => step switch
+    {
+        RepairStep.Recover recover => $"continues the lost cluster {recover.Lost} from its own data",
+        RepairStep.RestoreMain restore => $"continues the lost cluster {restore.Lost}, with the main group from its backups",
+        RepairStep.RestoreAll { Backup: null } empty => $"founds an empty cluster in place of {empty.Lost}",
+        RepairStep.RestoreAll restore => $"restores the lost cluster {restore.Lost} from its backups",
+        RepairStep.Adopt adopt => $"joins the cluster {adopt.ClusterId}",
+        RepairStep.SetAside aside => $"sets its data of the lost cluster {aside.Cluster} aside",
+    };
 
     public static string Set(string key, string value) =>
         $"set {key} to {value} in the desired state (with Helm: --set-string recovery.{key}={value})";

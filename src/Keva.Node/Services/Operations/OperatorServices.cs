@@ -10,6 +10,7 @@ using Keva.Node.Group.Events;
 using Keva.Node.Membership.Stops;
 using Keva.Node.Placement.Moves;
 using Keva.Node.Placement.Replicas;
+using Keva.Node.Recovery.Executor;
 using Keva.Node.Recovery.Repairs;
 using Keva.Node.Recovery.Restores;
 using Keva.Node.Routing;
@@ -54,6 +55,7 @@ internal sealed class OperatorServices
         var dormant = new DormantReplicas(actors, setup.Checkpoints, clock);
         Replicas = new ReplicaInventory(groups.Main, Views, Directory, replicas, dormant, setup.Statistics.Store, NewestWriteAt);
         Recovery = new SpaceRecovery(groups.Main, Spaces, Directory, actors, clock) { Replicas = replicas };
+        Repairs = new LocalRepairCluster(Recovery, Views, setup.NodeActor, clock);
         Backups = new BackupSource(
             groups.Main, GroupsOfBackup, () => GroupsWithoutLayout.LayoutToCopy(Directory.Table), new MoveHold(groups.Main).SetAsync)
         {
@@ -102,6 +104,8 @@ internal sealed class OperatorServices
     public ReplicaInventory Replicas { get; }
 
     public SpaceRecovery Recovery { get; }
+
+    public IRepairCluster Repairs { get; }
 
     public BackupSource Backups { get; }
 

@@ -9,7 +9,7 @@ using Keva.Tests.Node.Recovery;
 
 namespace Keva.Tests.Fuzzing.Targets;
 
-/// <summary>The file with the desired state, and the reports and inventories that nodes exchange after a loss.</summary>
+/// <summary>The file with the desired state, the inventories that nodes exchange after a loss, and the file with a step.</summary>
 internal static class DesiredStateTargets
 {
     public static IEnumerable<FuzzTarget> All() =>
@@ -21,7 +21,13 @@ internal static class DesiredStateTargets
             // Tomlyn builds a syntax tree, with objects for each token and each error.
             Limits = new FuzzLimits { BytesPerByte = 1024 },
         },
-        new FuzzTarget("loss report", ReadReport, () => [LossJudgeTests.LargestReport.Encode()]) { Covers = ["LossReport.Decode"] },
+        new FuzzTarget("recovery step", ReadStep, () => [.. PendingStepTests.ReleasedFiles.Select(Encoding.UTF8.GetBytes)])
+        {
+            Covers = ["StepFile.Decode"],
+
+            // The serializer quotes the rest of the text in its errors, several times.
+            Limits = new FuzzLimits { BytesPerByte = 64 },
+        },
         new FuzzTarget("inventory", ReadInventory, () => [Unpack(LossJudgeTests.Inventory.Encode()), WithManyVoters()])
         {
             Covers = ["NodeInventory.Decode"],
@@ -70,6 +76,8 @@ internal static class DesiredStateTargets
             return FuzzOutcome.Refused("no inventory");
         }
 
+        var verdict = new LossJudge(inventory.Desired, [inventory.Name], [inventory]).Judge();
+        FuzzCheck.That(verdict.Step is null || inventory.Desired.Lost is not null, "nobody acts without an order");
         try
         {
             new RepairPlanner([new SurvivingNode(inventory.Replicas, "n1")]).Plan(inventory.DescribeBackup() is { } backup ? [backup] : []);
@@ -89,16 +97,17 @@ internal static class DesiredStateTargets
         return json.ToArray();
     }
 
-    private static FuzzOutcome ReadReport(byte[] input, FuzzMeter meter)
+    private static FuzzOutcome ReadStep(byte[] input, FuzzMeter meter)
     {
-        using var measurement = meter.Measure();
-        if (LossReport.Decode(input) is not { } report)
+        try
         {
-            return FuzzOutcome.Refused("no report");
+            using var measurement = meter.Measure();
+            StepFile.Decode(input, NodeDirectory.Own("n1"));
+            return FuzzOutcome.Accepted;
         }
-
-        var verdict = new LossJudge(report.Desired, ["n1"], new(StringComparer.Ordinal) { ["n1"] = report }).Judge();
-        FuzzCheck.That(verdict.Step is null || report.Desired.Lost is not null, "nobody acts without an order");
-        return FuzzOutcome.Accepted;
+        catch (ClusterRecoveryException)
+        {
+            return FuzzOutcome.Refused("no step");
+        }
     }
 }

@@ -1,6 +1,7 @@
-using System.Text;
 using Keva.Api;
+using Keva.Node.Backups.Files;
 using Keva.Node.Configuration;
+using Keva.Node.Recovery.Executor;
 using Keva.Node.Recovery.Repairs;
 using Keva.Node.Recovery.Unattended;
 using Keva.Store.Commands;
@@ -8,60 +9,38 @@ using Keva.Tests.Node.Backups.Files;
 
 namespace Keva.Tests.Node.Recovery;
 
+/// <summary>The nodes are named n1, n2 and so on, and each has its name as its id.</summary>
 public sealed class LossJudgeTests
 {
     private const string Lost = "00000000000000aa";
     private const string Other = "00000000000000bb";
 
+    private static readonly string[] Three = ["n1", "n2", "n3"];
     private static readonly DesiredState Order = new() { Members = 3, Lost = Lost };
-    private static readonly LossReport Empty = new("1", Order, []);
-    private static readonly LossReport Saver = Empty with { Saved = [new(Lost, At: 100)], Offer = new(7, new(2, 10), Fits: true) };
 
-    internal static LossReport LargestReport { get; } = new(
-        Lost,
-        Order with { Source = new string('n', 64), Discarded = Other },
-        [.. Enumerable.Repeat(new SavedCluster(Lost, uint.MaxValue), 4)])
+    private static readonly NodeInventory Empty = new(new ReplicasModel("", "", null, [], [new("", 0, null, null)]), Order)
     {
-        Log = new(Lost, new(long.MaxValue, long.MaxValue), HasMajority: false, new string('n', 64)),
-        Offer = new(long.MaxValue, new(long.MaxValue, long.MaxValue), Fits: false),
-        Vote = new string('n', 64),
+        IsComplete = true,
+        Saved = [],
     };
 
-    internal static NodeInventory Inventory { get; } = new(
-        new ReplicasModel("n1", "1", Lost, [new("1", "n1", "", "")], [GroupOf("", 0), GroupOf("a/", 1)]), Order)
+    private static readonly NodeInventory Saver = Empty with { Saved = [new(Lost, At: 100)], Backup = BackupAt(7, 10), BackupFits = true };
+
+    internal static NodeInventory Inventory { get; } = Saver with
     {
-        Backup = SampleBackup.Description with { ClusterId = Lost, Revision = 7, Main = new(2, 10), Spaces = [new("a/", 1, 2, 10, false)] },
+        Replicas = new ReplicasModel("n1", "1", Lost, [new("1", "n1", "", "")], [GroupOf("", 0), GroupOf("a/", 1)]),
+        Backup = BackupAt(7, 10) with { Spaces = [new("a/", 1, 2, 10, false)] },
         Table = new GroupTable([new([.. "a/"u8], [1])], [Other], CommandVersion: 15, Revision: 5),
+        Vote = "n1",
     };
-
-    [Fact]
-    public void A_recovery_waits_for_the_inventory_of_every_node()
-    {
-        var verdict = new LossJudge(Order, ["n1", "n2", "n3"], ReportsOf(Saver, Empty, Empty)).Judge();
-
-        Assert.True(verdict is { Step: null, IsPending: true });
-    }
-
-    [Fact]
-    public void A_report_tells_nodes_of_1_3_0_to_wait_for_the_inventory() =>
-        Assert.Contains("\"shares\":true", Encoding.UTF8.GetString(Empty.Encode()), StringComparison.Ordinal);
 
     [Fact]
     public void Only_the_newest_log_says_which_voters_must_report()
     {
-        var removed = Empty with { Node = "3", Log = new(Lost, new(1, 1), HasMajority: true, SilentVoter: "n4") };
+        var removed = Survivor(1, 1, voters: ["n2", "n3", "n4"]);
 
-        Assert.Equal("n2", Judge(Empty, Empty with { Log = new(Lost, new(1, 9), HasMajority: false) }, removed).Node);
+        Assert.Equal("n2", Judge(Empty, Survivor(1, 9, voters: ["n1", "n2"]), removed).Step?.Node.Name);
     }
-
-    [Fact]
-    public void The_largest_report_fits_into_an_answer() => Assert.InRange(LargestReport.Encode().Length, 0, LossReport.MaxBytes);
-
-    [Theory]
-    [InlineData(LossReport.MaxBytes, true)]
-    [InlineData(6000, false)]
-    public void A_report_is_read_only_up_to_a_limit(int spaces, bool isRead) =>
-        Assert.Equal(isRead, LossReport.Decode([.. LargestReport.Encode(), .. Enumerable.Repeat((byte)' ', spaces)]) is not null);
 
     [Theory]
     [InlineData(2, 9, "n1")]
@@ -69,28 +48,31 @@ public sealed class LossJudgeTests
     [InlineData(2, 10, "n2")]
     [InlineData(3, 1, "n2")]
     public void A_backup_wins_only_if_it_is_newer_than_the_survivor(long term, long index, string winner) =>
-        Assert.Equal(winner, Judge(Saver, Empty with { Log = new(Lost, new(term, index), HasMajority: false) }, Empty).Node);
+        Assert.Equal(winner, Judge(Saver, Survivor(term, index), Empty).Step?.Node.Name);
 
     [Fact]
     public void The_backups_of_an_earlier_cluster_are_no_obstacle() =>
-        Assert.Equal("n1", Judge(Saver, Empty with { Saved = [new(Other, At: 99)] }, Empty).Node);
+        Assert.Equal("n1", Judge(Saver, Empty with { Saved = [new(Other, At: 99)] }, Empty).Step?.Node.Name);
 
     [Fact]
-    public void Nobody_acts_while_any_report_speaks_against_it()
+    public void Nobody_acts_while_any_inventory_speaks_against_it()
     {
-        LossReport[] obstacles =
+        NodeInventory[] obstacles =
         [
+            Empty with { IsComplete = false },
             Empty with { Desired = Order with { Members = 5 } },
             Empty with { Desired = Order with { StartsEmpty = true } },
-            Empty with { Log = new(Lost, new(1, 1), HasMajority: true) },
-            Empty with { Log = new(Lost, new(1, 1), HasMajority: false, SilentVoter: "n4") },
-            Empty with { Log = new(Other, new(1, 1), HasMajority: false) },
+            Survivor(1, 1, voters: ["n2"]),
+            Survivor(1, 1, voters: ["n1", "n2", "n4"]),
+            Survivor(1, 1, cluster: Other),
             Empty with { Saved = [new(Other, At: 100)] },
-            Empty with { Saved = [new(SuccessorId.Create(Lost, isRepaired: false, random: 1).ToString(), At: 0)] },
-            Empty with { Offer = new(8, new(2, 11), Fits: false) },
+            Empty with { Saved = [new(SuccessorId.Create(Lost, SuccessorKind.Restored, random: 1).ToString(), At: 0)] },
+            Empty with { Saved = [new(SuccessorId.Create(Lost, SuccessorKind.RepairedByHand, random: 1).ToString(), At: 0)] },
+            Empty with { Backup = BackupAt(8, 11), BackupFits = false },
             Empty with { HasProblem = true },
         ];
 
+        Assert.NotNull(Judge(Saver, Empty, Empty).Step);
         Assert.All(obstacles, obstacle => Assert.Null(Judge(Saver, obstacle, Empty).Step));
         Assert.Null(Judge(Saver, Empty).Step);
         Assert.Null(Judge(Saver, Empty, Empty, Saver).Step);
@@ -100,34 +82,47 @@ public sealed class LossJudgeTests
     [Fact]
     public void A_recovery_is_advised_only_after_all_founders_have_reported()
     {
-        var reports = new SortedDictionary<string, LossReport>(StringComparer.Ordinal) { ["n1"] = Saver };
+        var nodes = Name([Saver]);
 
-        Assert.Contains("recover=", new LossJudge(DesiredState.None, ["n1"], reports).Judge().Reason, StringComparison.Ordinal);
-        Assert.Contains("run on n2", new LossJudge(DesiredState.None, ["n1", "n2"], reports).Judge().Reason, StringComparison.Ordinal);
+        Assert.Contains("recover=", new LossJudge(DesiredState.None, ["n1"], nodes).Judge().Reason, StringComparison.Ordinal);
+        Assert.Contains("run on n2", new LossJudge(DesiredState.None, ["n1", "n2"], nodes).Judge().Reason, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void A_complete_inventory_of_a_survivor_is_read_only_with_its_table()
+    {
+        Assert.NotNull(NodeInventory.Decode(Inventory.Encode()));
+        Assert.Null(NodeInventory.Decode((Inventory with { Table = null }).Encode()));
+    }
+
+    // These ids are in the directories of clusters that release 1.3.0 has recovered.
+    [Fact]
+    public void The_ids_of_successors_keep_their_form()
+    {
+        Assert.Equal(SuccessorKind.Repaired, SuccessorId.KindOf("cac1907900000001", Lost));
+        Assert.Equal(SuccessorKind.Restored, SuccessorId.KindOf("e2ecb84b00000001", Lost));
+    }
+
+    private static BackupDescription BackupAt(long revision, long index) =>
+        SampleBackup.Description with { ClusterId = Lost, Revision = revision, Main = new(2, index), Spaces = null };
 
     private static StoredGroupModel GroupOf(string name, uint number) =>
         new(name, number, Refill: null, new ReplicaModel(new(1, 5), [["1", "2", "3"]], null, 1, 5, DateTimeOffset.UnixEpoch, null));
 
-    private static SortedDictionary<string, LossReport> ReportsOf(params LossReport[] reports) =>
-        new(reports.Index().ToDictionary(one => $"n{one.Index + 1}", one => one.Item), StringComparer.Ordinal);
-
-    private static LossVerdict Judge(params LossReport[] reports)
+    private static NodeInventory Survivor(long term, long index, string[]? voters = null, string cluster = Lost)
     {
-        var named = ReportsOf(reports);
-        var inventories = named.ToDictionary(one => one.Key, one => InventoryOf(one.Key, one.Value), StringComparer.Ordinal);
-        return new LossJudge(Order, ["n1", "n2", "n3"], named) { Inventories = inventories }.Judge();
-    }
-
-    private static NodeInventory InventoryOf(string name, LossReport report)
-    {
-        var main = report.Log is { } log ? new ReplicaModel(log.Last, Voters: [], null, null, Revision: 0, null, null) : null;
-        return new NodeInventory(new ReplicasModel(name, report.Node, report.Log?.Cluster, [], [new("", 0, Refill: null, main)]), Order)
+        voters ??= Three;
+        var main = new ReplicaModel(new(term, index), [voters], Leader: null, Keys: null, Revision: 0, NewestAt: null, Layout: null);
+        var members = voters.Select(name => new KnownMemberModel(name, name, "", ""));
+        return Empty with
         {
-            Backup = report.Offer is { } offer
-                ? SampleBackup.Description with { ClusterId = Lost, Revision = offer.Revision, Main = offer.Last, Spaces = null }
-                : null,
-            Table = main is null ? null : new GroupTable([], [], CommandVersions.Latest, Revision: 0),
+            Replicas = new ReplicasModel("", "", cluster, [.. members], [new("", 0, Refill: null, main)]),
+            Table = new GroupTable([], [], CommandVersions.Latest, Revision: 0),
         };
     }
+
+    private static NodeInventory[] Name(IEnumerable<NodeInventory> nodes) =>
+        [.. nodes.Select((node, i) => node with { Replicas = node.Replicas with { Node = $"n{i + 1}", NodeId = $"n{i + 1}" } })];
+
+    private static LossVerdict Judge(params NodeInventory[] nodes) => new LossJudge(Order, Three, Name(nodes)).Judge();
 }

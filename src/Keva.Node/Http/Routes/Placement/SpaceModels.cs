@@ -2,7 +2,6 @@ using System.Text;
 using Keva.Api;
 using Keva.Node.Health;
 using Keva.Node.Http.Routes.Cluster;
-using Keva.Node.Recovery.Repairs;
 using Keva.Node.Routing;
 using Keva.Store.Spaces;
 
@@ -29,31 +28,6 @@ internal static class SpaceModels
             IsLost: health.IsLost,
             IsRestoring: health.IsRestoring,
             Health: HealthModels.ToModel(health));
-    }
-
-    public static RebuildModel ToModel(LostSpace lost, bool isRebuilt)
-    {
-        var replicas = new List<SurvivorModel>();
-        foreach (var (node, status) in lost.Survivors)
-        {
-            var last = status.LastEntry!.Value;
-            replicas.Add(new SurvivorModel(node.Name, last.Term.Value, last.Index.Value, status.Content?.Keys, status.NewestAt));
-        }
-
-        var risks = lost.Best switch
-        {
-            null => LostSpace.RisksOfEmpty,
-            var best when lost.LacksMovedKeys(best) => LostSpace.RisksOfGaps,
-            _ => LostSpace.Risks,
-        };
-        return new RebuildModel(
-            Prefix: Encoding.UTF8.GetString(lost.Space.Prefix.Span),
-            Rebuilt: isRebuilt,
-            From: lost.Best?.Node.Name,
-            Removed: Sorted(lost.Removed.Select(member => member.Name)),
-            Replicas: replicas,
-            MayBeLost: [.. risks],
-            Prefixes: [.. lost.Prefixes]);
     }
 
     private static string[] Sorted(IEnumerable<string> names) => [.. names.Order(StringComparer.Ordinal)];

@@ -119,7 +119,7 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder
         var (lost, failure) = await recovery.RebuildAsync(prefix, isDryRun: !nodesAreStopped, mayBeEmpty);
         if (failure is null)
         {
-            await exchange.SendJsonAsync(SpaceModels.ToModel(lost!, isRebuilt: nodesAreStopped), ApiJson.Default.RebuildModel);
+            await exchange.SendJsonAsync(lost!.ToModel(isRebuilt: nodesAreStopped), ApiJson.Default.RebuildModel);
         }
 
         return failure;

@@ -133,8 +133,8 @@ public sealed class ClusterRestoreTests : IDisposable
     private async Task RestoreAsync(byte[] backup, Action? stepDone = null, string? directory = null, string[]? without = null)
     {
         using var reader = new BackupReader(new MemoryStream(backup), "the backup");
-        var restore = new ClusterRestore(reader, await reader.BeginAsync(default), Self) { StepDone = stepDone, Without = without ?? [] };
-        await restore.RunAsync(directory ?? DirectoryPath, progress: null, default);
+        var restore = new ClusterRestore(reader, await reader.BeginAsync(default), Self) { Without = without ?? [] };
+        await restore.RunAsync(directory ?? DirectoryPath, stepDone, default);
     }
 
     private string CopyOf(string directory, string name)

@@ -1,4 +1,3 @@
-using System.Text;
 using Keva.Journal;
 using Keva.Journal.Directories;
 using Keva.Journal.Events;
@@ -10,27 +9,17 @@ using Keva.Node.Recovery.Replicas;
 using Keva.Node.Recovery.Restores;
 using Keva.Raft;
 using Keva.Raft.Driver;
-using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Store;
-using Keva.Store.Commands;
 using Keva.Tests.Journal.Support;
 using Keva.Tests.Node.Backups.Files;
+using static Keva.Tests.Node.Recovery.SampleDirectory;
 
 namespace Keva.Tests.Node.Recovery.Repairs;
 
 public sealed class StoppedNodeTests : IDisposable
 {
-    private static readonly ClusterId Old = new(0xfeed);
     private static readonly ClusterId New = new(0xbeef);
-    private static readonly NodeId Self = new(1);
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
-    private static readonly ClusterConfiguration Three = ClusterConfiguration.OfVoters(
-        Enumerable.Range(1, 3)
-            .Select(number => new RaftMember(new NodeId((ulong)number), $"host{number}", $"host{number}:370", $"host{number}:380")));
-
-    private static readonly ClusterConfiguration Others = ClusterConfiguration.OfVoters(Three.Members.Where(member => member.Id != Self));
-    private static readonly GroupId Space = new(1);
     private static readonly DateTimeOffset Now = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);
 
     private readonly TemporaryDirectory parent = new();
@@ -158,7 +147,7 @@ public sealed class StoppedNodeTests : IDisposable
         MakeMember();
         var journal = ReadJournal();
 
-        using (var node = await StoppedNode.OpenAsync(DirectoryPath, StoppedJournal.Open, () => throw new ProcessDiedException()))
+        using (var node = await StoppedNode.OpenAsync(new DyingDirectory(StoppedDirectory.Open(DirectoryPath))))
         {
             await Assert.ThrowsAsync<ProcessDiedException>(() => node.RecoverAsync(New, Now));
         }
@@ -200,8 +189,7 @@ public sealed class StoppedNodeTests : IDisposable
     public async Task A_recovery_reports_a_full_disk_and_can_be_retried()
     {
         MakeMember();
-        using (var node = await StoppedNode.OpenAsync(
-            DirectoryPath, (path, events) => new FullJournal(SqliteJournal.Open(path, events), events)))
+        using (var node = await OpenAsync((path, events) => new FullJournal(SqliteJournal.Open(path, events), events)))
         {
             var refusal = await Assert.ThrowsAsync<ClusterRecoveryException>(() => node.RecoverAsync(New, Now).WaitAsync(Deadline));
             Assert.Contains("the disk is full", refusal.Message, StringComparison.Ordinal);
@@ -273,48 +261,7 @@ public sealed class StoppedNodeTests : IDisposable
         Assert.Contains("journal.db is missing or empty", refusal.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Makes the directory of a node with the keys a, d, e and f, and with the space cache/ that has two keys.</summary>
-    private void MakeMember(bool isInSpace = true)
-    {
-        using var directory = WorkingDirectory.Open(DirectoryPath, "host1", Self);
-        var events = new RecordingEvents();
-        using (var journal = LogJournal.Open(directory.JournalPath, events, SqliteJournalHarness.Options))
-        {
-            journal.Recover(GroupId.Zero);
-            Assert.True(events.Wait(received => received.RecoveredLogs.Count == 1, Deadline));
-            journal.Enqueue(new JournalWrite(GroupId.Zero, 1, Samples.Vote(3, 2), new LogReset(EntryId.Zero, Three), Entries(
-                1,
-                term: 3,
-                Set("a"),
-                Transaction.Of(
-                    TransactionStep.CreateSpace("cache/"u8.ToArray(), ClusterConfigurationCodec.Encode(isInSpace ? Three : Others))),
-                Set("d"),
-                Set("e"),
-                Set("f"))));
-            Assert.True(events.Wait(received => received.PersistedWrites.Count == 1, Deadline));
-            if (isInSpace)
-            {
-                journal.Recover(Space);
-                Assert.True(events.Wait(received => received.RecoveredLogs.Count == 2, Deadline));
-                var begin = new LogReset(Samples.Id(2, 3), Three);
-                journal.Enqueue(new JournalWrite(
-                    Space,
-                    1,
-                    Samples.Vote(4, 2),
-                    begin,
-                    Entries(3, term: 4, [.. Enumerable.Range(3, 5).Select(i => Set(i < 6 ? "cache/6" : $"cache/{i}"))])));
-                Assert.True(events.Wait(received => received.PersistedWrites.Count == 2, Deadline));
-            }
-        }
-
-        directory.Form(Old.Value, ClusterConfigurationCodec.Encode(Three));
-    }
-
-    private static ICommand Set(string key) => new SetCommand(Encoding.UTF8.GetBytes(key), default);
-
-    private static EntryBatch Entries(long first, long term, params ICommand[] commands) => new(
-        [.. commands.Select((command, i) =>
-            new LogEntry(new LogIndex(first + i), new Term(term), EntryKind.Command, command.Encode(new ProposalOrigin(1, 1))))]);
+    private void MakeMember(bool isInSpace = true) => SampleDirectory.MakeMember(DirectoryPath, isInSpace);
 
     private string ReadJournal(GroupId group = default)
     {
@@ -324,6 +271,9 @@ public sealed class StoppedNodeTests : IDisposable
         Assert.True(events.Wait(received => received.RecoveredLogs.Count == 1, Deadline));
         return Samples.Describe(events.RecoveredLogs[group]);
     }
+
+    private Task<StoppedNode> OpenAsync(Func<string, IJournalEvents, IJournal> openJournal) =>
+        StoppedNode.OpenAsync(new StoppedDirectory(WorkingDirectory.OpenExisting(DirectoryPath), openJournal));
 
     private async Task<Survivor> InspectAsync()
     {
@@ -339,8 +289,7 @@ public sealed class StoppedNodeTests : IDisposable
 
     private async Task CrashAsync(bool isWritten)
     {
-        using var node = await StoppedNode.OpenAsync(
-            DirectoryPath, (path, events) => new CrashingJournal(SqliteJournal.Open(path, events), isWritten));
+        using var node = await OpenAsync((path, events) => new CrashingJournal(SqliteJournal.Open(path, events), isWritten));
         await Assert.ThrowsAsync<ProcessDiedException>(() => node.RecoverAsync(New, Now));
     }
 
@@ -353,8 +302,6 @@ public sealed class StoppedNodeTests : IDisposable
         Assert.True(survivor.IsOnlyVoter);
         Assert.Equal(last, survivor.LastEntry);
     }
-
-    private sealed class ProcessDiedException : Exception;
 
     /// <summary>The process dies during the write: either before the write reaches the disk, or before the disk confirms it.</summary>
     private sealed class CrashingJournal(IJournal inner, bool isWritten) : IJournal

@@ -2,27 +2,27 @@ using System.Collections.Immutable;
 using System.Text;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Security;
 using Keva.Store;
 using Keva.Store.Commands;
+using Microsoft.Extensions.Logging;
 
-namespace Keva.Node.Hosting.Reconciling;
+namespace Keva.Node.Security;
 
 /// <summary>Registers the tokens of <c>security.first-tokens</c>. A token that the cluster has revoked never returns.</summary>
-internal sealed class FirstTokens(ReconcilerSetup setup)
+/// <param name="main">Group 0.</param>
+internal sealed partial class FirstTokens(IKeyStore main, SecuritySettings settings, TimeProvider clock, ILogger logger)
 {
     private const string Admin = "admin";
 
-    private readonly IKeyStore main = setup.Operations.Main;
-    private readonly ImmutableArray<(string Right, string Hash)> wanted = setup.Security.FirstTokens;
-    private bool hasTokens = setup.Security.FirstTokens.IsEmpty;
+    private readonly ImmutableArray<(string Right, string Hash)> wanted = settings.FirstTokens;
+    private bool hasTokens = settings.FirstTokens.IsEmpty;
 
     public async Task RegisterInNewClusterAsync()
     {
         if (!hasTokens && await main.GetAsync(SystemKeys.Tokens) is { Error: null } mark)
         {
             var isFirst = Condition.RevisionIs(SystemKeys.Tokens, 0);
-            var now = setup.Clock.GetUtcNow();
+            var now = clock.GetUtcNow();
             var tokens = wanted.Select(first => Set(first.Right, first.Hash, now));
             var change = new Transaction([isFirst], [TransactionStep.Set(SystemKeys.Tokens, default), .. tokens], []);
             hasTokens = mark.Found || await WriteAsync(change);
@@ -60,6 +60,9 @@ internal sealed class FirstTokens(ReconcilerSetup setup)
         return outdated.Count == 0 || await WriteAsync(new Transaction([.. unchanged], [.. steps], []));
     }
 
+    [LoggerMessage(3302, LogLevel.Information, "Registered the tokens of security.first-tokens")]
+    private static partial void LogRegistered(ILogger logger);
+
     private static byte[] KeyOf(string name) => SystemKeys.Token(Encoding.UTF8.GetBytes(name));
 
     private static TransactionStep Set(string right, string hash, DateTimeOffset createdAt) =>
@@ -70,7 +73,7 @@ internal sealed class FirstTokens(ReconcilerSetup setup)
         var outcome = await main.TransactAsync(change);
         if (outcome is { Error: null, Transaction.Succeeded: true })
         {
-            ReconcilerLog.TokensRegistered(setup.Logger);
+            LogRegistered(logger);
         }
 
         return outcome.Error is null;

@@ -1,28 +1,25 @@
-using System.Text;
-using Keva.Node.Backups.Files;
 using Keva.Node.Base.Text;
 using Keva.Node.Configuration;
-using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
-using Keva.Node.Membership.Removals;
+using Keva.Node.Recovery.Executor;
 using Keva.Node.Recovery.Repairs;
 using Keva.Node.Recovery.Replicas;
-using Keva.Node.Recovery.Unattended;
 using Keva.Node.Telemetry.Warnings;
 
-namespace Keva.Node.Hosting.Reconciling;
+namespace Keva.Node.Recovery.Unattended;
 
 /// <summary>
 /// Brings back the spaces and parts that have lost their majority, as <c>keva cluster repair</c> would. Every node makes the same plan from
 /// the inventories of all nodes. A node restores the groups for which its backups are the best source, and the leader takes the other
 /// steps. Each step checks again that its group is lost, so an outdated plan does no harm. No step gives up a group.
 /// </summary>
-internal sealed class GroupRecovery(ReconcilerSetup setup, InventoryTaker stock)
+internal sealed class GroupRecovery(RecoverySetup setup, InventoryTaker taker, InventoryExchange exchange)
 {
-    private static readonly TimeSpan RemovalTimeout = TimeSpan.FromMinutes(1);
+    private ClusterView View => setup.Views.Current;
 
-    private ClusterView View => setup.Operations.Views.Current;
+    /// <summary>Call this while no recovery is under way.</summary>
+    public void Withdraw() => exchange.Withdraw();
 
     /// <summary>Names the groups that can never have a majority again; null if there are none.</summary>
     public async Task<string?> FindLostAsync()
@@ -50,22 +47,19 @@ internal sealed class GroupRecovery(ReconcilerSetup setup, InventoryTaker stock)
     public async Task<Finding?> ContinueAsync(DesiredState desired, IReadOnlyList<string> expected, bool leads)
     {
         // If a group has been down since a repair, only the backups from before that repair have its keys.
-        var former = await FormerClusters.ReadAsync(setup.Operations.Main);
-        var findings = await stock.SurveyBackups([View.ClusterId!, .. Enumerable.Reverse(former)]);
-        var collect = await stock.Exchange.BeginAsync(await stock.TakeAsync(desired, findings));
-        await Task.Delay(GossipBoard.QueryTime, setup.Clock);
-        collect();
+        var former = await FormerClusters.ReadAsync(setup.Main);
+        var findings = await setup.SurveyBackups([View.ClusterId!, .. Enumerable.Reverse(former)]);
+        await exchange.ShareAsync(await taker.TakeAsync(desired, findings), isObsolete: static () => false);
 
         // A survivor that joins later cannot give its replica to a replaced group.
-        var nodes = stock.Exchange.Current.Values.Where(node => node.Replicas.ClusterId == View.ClusterId && node.Desired == desired)
-            .OrderBy(node => node.Replicas.Node, StringComparer.Ordinal)
+        var nodes = exchange.Recent.Where(node => node.IsComplete && node.Replicas.ClusterId == View.ClusterId && node.Desired == desired)
             .ToArray();
-        var missing = expected.Except(nodes.Select(node => node.Replicas.Node), StringComparer.Ordinal).ToArray();
+        var missing = expected.Except(nodes.Select(node => node.Name), StringComparer.Ordinal).ToArray();
         if (missing.Length > 0)
         {
             return new Finding(
                 $"The recovery of spaces and parts waits for the replicas and backups of {NameList.Join(missing)}.",
-                "Start these nodes, with the same desired state.");
+                "Start these nodes, with the same release and the same desired state.");
         }
 
         try
@@ -90,19 +84,19 @@ internal sealed class GroupRecovery(ReconcilerSetup setup, InventoryTaker stock)
     /// <exception cref="ClusterRecoveryException">The nodes do not belong together.</exception>
     private static RepairPlan MakePlan(NodeInventory[] nodes, string? source)
     {
-        var backups = nodes.Where(node => source is null || node.Replicas.Node == source).Select(node => node.DescribeBackup());
+        var backups = nodes.Where(node => source is null || node.Name == source).Select(node => node.DescribeBackup());
         var planner = new RepairPlanner(nodes.Select(node => new SurvivingNode(node.Replicas, Directory: null)));
         return planner.Plan([.. backups.OfType<BackupInventory>()]);
     }
 
     private static string? NewestSaverOf(NodeInventory[] nodes) =>
-        nodes.Where(node => node.Backup is not null).MaxBy(node => node.Backup!.Revision)?.Replicas.Node;
+        nodes.Where(node => node.Backup is not null).MaxBy(node => node.Backup!.Revision)?.Name;
 
     private static Finding? FindObstacle(RepairPlan plan, NodeInventory[] nodes, string? source)
     {
         // Only a new node with a member's name proves that the member's data is gone.
         var silent = plan.Steps.OfType<RepairStep.RemoveLost>().SelectMany(step => step.Members);
-        var absent = silent.Except(nodes.Select(node => node.Replicas.Node), StringComparer.Ordinal).ToArray();
+        var absent = silent.Except(nodes.Select(node => node.Name), StringComparer.Ordinal).ToArray();
         if (absent.Length > 0)
         {
             return new Finding(
@@ -122,7 +116,7 @@ internal sealed class GroupRecovery(ReconcilerSetup setup, InventoryTaker stock)
             return null;
         }
 
-        var advice = RecoveryAdvice.ToSkipDamage(damaged.Replicas.Node, NewestSaverOf(nodes) ?? damaged.Replicas.Node);
+        var advice = RecoveryAdvice.ToSkipDamage(damaged.Name, NewestSaverOf(nodes) ?? damaged.Name);
         return new Finding($"The recovery of spaces and parts waits: {advice}.", "Keep all data and backups.");
     }
 
@@ -148,89 +142,47 @@ internal sealed class GroupRecovery(ReconcilerSetup setup, InventoryTaker stock)
         };
     }
 
-    private static Finding NotYet(string group, KevaFailure refusal) =>
-        new($"The recovery has not brought back '{OneLine.Format(group)}' yet.", refusal.Message);
-
+    /// <summary>Returns the last refusal; null if there was none.</summary>
     private async Task<Finding?> FollowAsync(RepairPlan plan, bool leads)
     {
-        if (plan.Steps is [RepairStep.RemoveLost removal, ..])
-        {
-            return leads ? await RemoveAsync(removal.Members[0]) : null;
-        }
-
-        Finding? rebuildObstacle = null;
-        if (leads)
-        {
-            rebuildObstacle = await RebuildAsync(plan);
-        }
-
-        var ownRestores = plan.Steps.OfType<RepairStep.Restore>()
-            .Where(step => step.Backup.Place == View.SelfName && IsStillDown(step.Group))
-            .ToArray();
-        if (ownRestores.Length == 0)
-        {
-            return rebuildObstacle;
-        }
-
-        var restoreObstacle = await RestoreAsync(plan, ownRestores);
-        return restoreObstacle ?? rebuildObstacle;
-    }
-
-    private bool IsStillDown(string group) =>
-        View.EvaluateSpaces().Any(space => space.Prefix == group && (space.HasMajority != true || space.IsRestoring));
-
-    private async Task<Finding?> RemoveAsync(string member)
-    {
-        var request = new RemoveMember(member, OnlyIfFailed: true, Force: true) { AbandonsSpaces = true, IsUnattended = true };
-        var ended = await setup.Operations.NodeActor.AskWithinAsync<RemovalEnded>(request, RemovalTimeout, setup.Clock);
-        return ended?.Failure is { } refusal ? new Finding($"The recovery has not replaced {member} yet.", refusal.Message) : null;
-    }
-
-    private async Task<Finding?> RebuildAsync(RepairPlan plan)
-    {
+        using var executor = new RepairExecutor(RepairMode.Unattended, name => setup.BuildBackup(name.ClusterId), setup.NewId, setup.Clock);
         Finding? obstacle = null;
-        foreach (var step in plan.Steps.OfType<RepairStep.Rebuild>())
+        foreach (var step in OwnStepsOf(plan, leads))
         {
-            if (!IsStillDown(step.Group))
+            // The inventories may be a few seconds old.
+            var group = (step as RepairStep.ReplaceGroup)?.Group;
+            if (group is not null && !await setup.Cluster.IsDownAsync(group, CancellationToken.None))
             {
                 continue;
             }
 
-            var (_, refusal) = await setup.Operations.Recovery.RebuildAsync(Encoding.UTF8.GetBytes(step.Group), isDryRun: false);
-            if (refusal is null)
+            try
             {
-                ReconcilerLog.Describe(setup.Logger, plan, step.Group);
+                await executor.TakeAsync(step, setup.Cluster, CancellationToken.None);
+                if (group is not null)
+                {
+                    RecoveryLog.DescribeSource(setup.Logger, plan, group);
+                }
             }
-            else
+            catch (ClusterRecoveryException refusal)
             {
-                obstacle = NotYet(step.Group, refusal);
+                var goal = group is null ? "removed the lost members" : $"brought back '{OneLine.Format(group)}'";
+                obstacle = new Finding($"The recovery has not {goal} yet.", refusal.Message);
             }
         }
 
         return obstacle;
     }
 
-    private async Task<Finding?> RestoreAsync(RepairPlan plan, RepairStep.Restore[] steps)
+    private IEnumerable<RepairStep.InCluster> OwnStepsOf(RepairPlan plan, bool leads)
     {
-        Finding? obstacle = null;
-        await using var file = await setup.BuildBackup(steps[0].Backup.Description.ClusterId);
-        foreach (var step in steps)
+        // No group can be replaced while its lost members are still in the cluster.
+        if (plan.Steps is [RepairStep.RemoveLost removal, ..])
         {
-            file.Position = 0;
-            using var backup = new BackupReader(file, "the newest state");
-            var description = await backup.BeginAsync(CancellationToken.None);
-            var group = Encoding.UTF8.GetBytes(step.Group);
-            var refusal = await setup.Operations.Recovery.RestoreAsync(group, backup, description, step.Force, CancellationToken.None);
-            if (refusal is null)
-            {
-                ReconcilerLog.Describe(setup.Logger, plan, step.Group);
-            }
-            else
-            {
-                obstacle = NotYet(step.Group, refusal);
-            }
+            return leads ? [removal] : [];
         }
 
-        return obstacle;
+        var restores = plan.Steps.OfType<RepairStep.Restore>().Where(step => step.Backup.Place == View.SelfName);
+        return leads ? [.. plan.Steps.OfType<RepairStep.Rebuild>(), .. restores] : restores;
     }
 }

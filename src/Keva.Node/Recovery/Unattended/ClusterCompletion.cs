@@ -2,34 +2,29 @@ using System.Text;
 using Keva.Node.Configuration;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Node.Recovery.Executor;
 using Keva.Node.Recovery.Repairs;
-using Keva.Node.Recovery.Unattended;
 using Keva.Node.Telemetry.Warnings;
 using Keva.Store;
 using Keva.Store.Commands;
 
-namespace Keva.Node.Hosting.Reconciling;
+namespace Keva.Node.Recovery.Unattended;
 
 /// <summary>
 /// The last steps for a new or recovered cluster, once group 0 has a leader. A record in group 0 ends a recovery, so that its order does
 /// not act on a later loss.
 /// </summary>
-internal sealed class ClusterCompletion(ReconcilerSetup setup, InventoryTaker stock)
+internal sealed class ClusterCompletion(RecoverySetup setup, GroupRecovery groups)
 {
-    private readonly IKeyStore main = setup.Operations.Main;
-    private readonly FirstTokens tokens = new(setup);
-    private readonly GroupRecovery groups = new(setup, stock);
+    private readonly IKeyStore main = setup.Main;
     private bool isRecoveryFinished;
     private bool hasCheckedTokens;
 
     /// <summary>Every node calls this. Returns what keeps a recovery from finishing; null if nothing does.</summary>
     /// <param name="expected">The nodes that may have replicas or backups from before a loss.</param>
-    public async Task<Finding?> ContinueAsync(DesiredState desired, IReadOnlyList<string> expected, bool leads)
+    public async Task<Finding?> ContinueAsync(DesiredState desired, IReadOnlyList<string> expected)
     {
-        if (leads)
-        {
-            await tokens.RegisterInNewClusterAsync();
-        }
+        var leads = main.View.Leader == main.View.Self && main.View.IsReady;
 
         // The node has no desired state.
         if (expected.Count == 0)
@@ -52,10 +47,10 @@ internal sealed class ClusterCompletion(ReconcilerSetup setup, InventoryTaker st
             return await groups.ContinueAsync(desired, expected, leads);
         }
 
-        stock.Exchange.Withdraw();
+        groups.Withdraw();
         if (lost is null)
         {
-            return null;
+            return leads && desired.Lost == cluster ? RecoveryAdvice.IdleOrder : null;
         }
 
         return new Finding(
@@ -76,7 +71,7 @@ internal sealed class ClusterCompletion(ReconcilerSetup setup, InventoryTaker st
         }
 
         string?[] candidates = [ordered, .. await FormerClusters.ReadAsync(main)];
-        var lost = Array.Find(candidates, id => id is not null && SuccessorId.Follows(cluster, id));
+        var lost = Array.Find(candidates, id => id is not null && SuccessorId.KindOf(cluster, id) is not (null or SuccessorKind.RepairedByHand));
         if (lost is null)
         {
             return null;
@@ -93,7 +88,7 @@ internal sealed class ClusterCompletion(ReconcilerSetup setup, InventoryTaker st
         {
             if (desired.Lost == lost)
             {
-                hasCheckedTokens = await tokens.RenewAsync();
+                hasCheckedTokens = await setup.Tokens.RenewAsync();
             }
             else
             {
@@ -102,7 +97,7 @@ internal sealed class ClusterCompletion(ReconcilerSetup setup, InventoryTaker st
         }
 
         var serves = main.View.EvaluateSpaces().All(space => space is { HasMajority: true, IsRestoring: false });
-        if (SuccessorId.IsRepaired(cluster, lost) && (!serves || setup.Operations.Directory.Table.Layout.IsInDoubt))
+        if (SuccessorId.KindOf(cluster, lost) == SuccessorKind.Repaired && (!serves || setup.Spaces.Table.Layout.IsInDoubt))
         {
             return await groups.ContinueAsync(desired, expected, leads);
         }

@@ -1,8 +1,7 @@
-using Keva.Cli.Commands.Shell;
-using Keva.Cli.Printing;
 using Keva.Node.Backups.Files;
+using Keva.Node.Base.Text;
 
-namespace Keva.Cli.Commands.Backups;
+namespace Keva.Node.Recovery.Restores;
 
 /// <summary>Says how to spread the keys of a restored cluster as they were spread in the backup.</summary>
 internal static class SpreadAdvice
@@ -32,5 +31,5 @@ internal static class SpreadAdvice
     private static BackupRule? ParentOf(BackupRule rule, BackupRule[] rules) =>
         rules.LastOrDefault(other => other != rule && rule.Prefix.StartsWith(other.Prefix, StringComparison.Ordinal));
 
-    private static string Quote(string text) => Terminal.OneLine(ShellWords.Quote(text));
+    private static string Quote(string text) => OneLine.Format(ShellWord.Quote(text));
 }

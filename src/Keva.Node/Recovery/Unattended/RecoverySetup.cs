@@ -1,0 +1,42 @@
+using Akka.Hosting;
+using Keva.Node.Contracts;
+using Keva.Node.Recovery.Executor;
+using Keva.Node.Recovery.Repairs;
+using Keva.Node.Routing;
+using Keva.Node.Security;
+using Microsoft.Extensions.Logging;
+
+namespace Keva.Node.Recovery.Unattended;
+
+/// <summary>What the <see cref="UnattendedRecovery"/> needs from a running node.</summary>
+internal sealed record RecoverySetup(ClusterViewHolder Views, IReadOnlyActorRegistry Actors, TimeProvider Clock, ILogger Logger)
+{
+    /// <summary>Group 0.</summary>
+    public required IKeyStore Main { get; init; }
+
+    public required SpaceDirectory Spaces { get; init; }
+
+    public required ReplicaInventory Replicas { get; init; }
+
+    public required IIdentityStore Identities { get; init; }
+
+    public required ForeignSeeds ForeignSeeds { get; init; }
+
+    public required FirstTokens Tokens { get; init; }
+
+    public required IRepairCluster Cluster { get; init; }
+
+    public required IRepairDirectory Directory { get; init; }
+
+    /// <inheritdoc cref="BackupSurvey.RunAsync"/>
+    public required Func<IReadOnlyList<string>, Task<BackupFindings>> SurveyBackups { get; init; }
+
+    /// <summary>Builds the newest state of a cluster in the node's backups. The result vanishes when it is closed.</summary>
+    public required Func<string, Task<Stream>> BuildBackup { get; init; }
+
+    /// <summary>Returns a random number other than zero.</summary>
+    public required Func<ulong> NewId { get; init; }
+
+    /// <summary>Stops the node, and starts it again. Null if the node's host cannot do that.</summary>
+    public required Action? Restart { get; init; }
+}

@@ -39,6 +39,7 @@ namespace Keva.Store;
 /// ff 'r' 'f'                                                 the cluster's id, as text, once its unattended recovery is finished
 /// ff 'r' 'i' | name                                          a member wants to stop (<c>StopIntent</c>); expires
 /// ff 'r' 'm'                                                 only from release 1.3.0: the desired number of members; expires
+/// ff 'r' 'o'                                                 the last order to recover, and the groups that have served since, as text
 /// ff 'r' 's'                                                 the stop permit: the name of the member that may stop; expires
 /// ff 'r' 's' | name                                          only from release 1.3.0: a member waits to stop; expires
 /// ff 'r' 'v'                                                 the members in the order of their first vote, uint64 each
@@ -82,6 +83,7 @@ internal static class SystemKeys
     internal static readonly ReadOnlyMemory<byte> WantedVersion = new byte[] { Mark, (byte)'v' };
     internal static readonly ReadOnlyMemory<byte> RecoveredFrom = new byte[] { Mark, (byte)'r' };
     internal static readonly ReadOnlyMemory<byte> FormerClusters = new byte[] { Mark, (byte)'r', (byte)'c' };
+    internal static readonly ReadOnlyMemory<byte> RecoveryOrder = new byte[] { Mark, (byte)'r', (byte)'o' };
     internal static readonly ReadOnlyMemory<byte> RecoveryFinished = new byte[] { Mark, (byte)'r', (byte)'f' };
 
     /// <summary>The key prefix of the few records about the cluster's members and its recoveries.</summary>

@@ -7,6 +7,7 @@ using Keva.Simulator.Backups;
 using Keva.Simulator.Losses;
 using Keva.Simulator.World;
 using Keva.Store;
+using Keva.Store.Spaces;
 using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Operations;
@@ -18,6 +19,7 @@ internal sealed class RecoveryRules(SimulatedCluster cluster, OperatorTerminal t
     private readonly HashSet<string> knowersOfToken = new(StringComparer.Ordinal);
     private (string Hash, long Revision)? token;
     private string lost = "";
+    private uint lastGroup;
     private string? successor;
     private string? source;
     private bool isOrdered;
@@ -25,9 +27,10 @@ internal sealed class RecoveryRules(SimulatedCluster cluster, OperatorTerminal t
     public void OnTokenReplaced(string hash, long revision) => token = (hash, revision);
 
     /// <param name="pods">The wanted pods. All are stopped.</param>
-    public void OnLoss(string lostCluster, IEnumerable<SupervisedNode> pods)
+    public void OnLoss(string lostCluster, SpaceTable table, IEnumerable<SupervisedNode> pods)
     {
         lost = lostCluster;
+        lastGroup = table.All.Select(space => space.Group).DefaultIfEmpty().Max();
         foreach (var pod in pods)
         {
             NoteBackups(pod);
@@ -54,6 +57,14 @@ internal sealed class RecoveryRules(SimulatedCluster cluster, OperatorTerminal t
             successor ??= id;
             Require(id == successor, "a recovery acts once", $"{process} serves {id}, after {successor} has served");
         }
+    }
+
+    public void CheckReplacedGroups()
+    {
+        // Only a group that replaces another one begins without an entry of group 0.
+        var replaced = cluster.Running.SelectMany(process => process.Spaces.Table.All)
+            .FirstOrDefault(space => space.Group > lastGroup && space.Start.Index == 0);
+        Require(isOrdered || replaced is null, "each loss needs an order of its own", $"{replaced?.Name} was replaced unasked");
     }
 
     public void Check(KeyLedger key, ReadOutcome read)

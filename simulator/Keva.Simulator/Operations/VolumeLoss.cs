@@ -2,12 +2,14 @@ using System.Text;
 using Keva.Api;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Node.Routing;
 using Keva.Node.Security;
 using Keva.Simulator.Backups;
 using Keva.Simulator.Losses;
 using Keva.Simulator.World;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Spaces;
 using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Operations;
@@ -18,6 +20,7 @@ namespace Keva.Simulator.Operations;
 internal sealed class VolumeLoss
 {
     private const int Founders = 3;
+    private const int MinPodsForLossOfGroup = 5;
 
     private static readonly TimeSpan MaxDelayOfFile = TimeSpan.FromSeconds(15);
 
@@ -53,9 +56,10 @@ internal sealed class VolumeLoss
         cluster.World.Execute(client.Start);
         var stale = MakeHistory(client);
         var lostId = AnyNode.Views.Current.ClusterId!;
+        var table = cluster.Running.MaxBy(process => process.State?.AppliedIndex)!.Spaces.Table;
         client.Stop();
-        Lose(stale);
-        rules.OnLoss(lostId, fleet.Wanted);
+        Lose(stale, table);
+        rules.OnLoss(lostId, table, fleet.Wanted);
         Recover();
         foreach (var key in keys)
         {
@@ -65,8 +69,8 @@ internal sealed class VolumeLoss
         rules.CheckToken(Read(SystemKeys.Token("admin"u8)));
 
         // An order may stay, unless it names the running cluster. The pods that were scaled away have kept their volumes.
-        var mayStay = AnyNode.Views.Current.ClusterId != lostId;
-        pods.Order = mayStay && random.Chance(0.5) ? pods.Order : "";
+        var mayStay = !pods.Order.Contains(AnyNode.Views.Current.ClusterId!, StringComparison.Ordinal);
+        pods.Order = mayStay && random.Chance(0.7) ? pods.Order : "";
         pods.ScaleTo(replicas);
         AwaitHealth("the former pods return", new RecoveryOperator(cluster, fleet, pods, rules));
     }
@@ -136,7 +140,7 @@ internal sealed class VolumeLoss
     }
 
     /// <summary>All machines lose power, and some lose volumes. At least one intact volume with backups stays.</summary>
-    private void Lose(SupervisedNode? stale)
+    private void Lose(SupervisedNode? stale, SpaceTable table)
     {
         var wanted = fleet.Wanted;
         cluster.World.IsBlocked = null;
@@ -145,6 +149,13 @@ internal sealed class VolumeLoss
         var others = fleet.Shuffle(wanted.Where(pod => pod != stale));
         var hasLostFounders = wanted.Length > Founders && random.Chance(0.3);
         var lost = hasLostFounders ? wanted[..Founders] : others[..random.Between(Math.Max(1, wanted.Length / 2), others.Length)];
+        if (!hasLostFounders && wanted.Length >= MinPodsForLossOfGroup && !table.IsEmpty && random.Chance(number > 1 ? 0.7 : 0.3))
+        {
+            // Only some spaces or parts lose their majority.
+            var holders = SpaceMembers.Known(random.Pick(table.All.ToArray())).Voters;
+            lost = [.. others.Where(pod => holders.Contains(pod.Machine.Node)).Take(2)];
+        }
+
         var keeper = random.Pick(hasLostFounders ? wanted[Founders..] : others);
         foreach (var pod in wanted)
         {
@@ -210,6 +221,7 @@ internal sealed class VolumeLoss
     {
         cluster.World.AdvanceBy(random.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(1)));
         rules.CheckServingClusters();
+        rules.CheckReplacedGroups();
         person.ReadWarnings(MaxDelayOfFile);
     }
 

@@ -68,6 +68,18 @@ internal sealed class StatefulSet
     public void WaitForWarning(string part) =>
         Cluster.WaitUntil($"a node warns '{part}'", () => Pods.Any(pod => pod.Warning.Contains(part, StringComparison.Ordinal)));
 
+    /// <summary>Waits until a node advises a value that differs from the present one, and returns that value.</summary>
+    public string WaitForAdvice(string key, string? present = null)
+    {
+        var option = $"recovery.{key}=";
+        Cluster.WaitUntil($"a node advises {option}", () => FindAdvice() is not null);
+        return FindAdvice()!;
+
+        string? FindAdvice() => Pods.SelectMany(pod => pod.Warning.Split(option).Skip(1))
+            .Select(rest => rest[..rest.IndexOf(')', StringComparison.Ordinal)])
+            .FirstOrDefault(value => value != present);
+    }
+
     /// <summary>Destroys the data of these pods. Their backups stay. Returns the id of their cluster.</summary>
     public string Lose(params Pod[] pods)
     {

@@ -93,10 +93,8 @@ public sealed class RecoverySourceStories
         set.Pods[2].Node.Recover();
         set.Scale(3);
         set.WaitUntilWhole();
-        var repaired = set.First.View.ClusterId;
-        set.WaitForWarning($"recover={repaired}");
 
-        set.Desire(3, $"recover = '{repaired}'");
+        set.Desire(3, $"recover = '{set.WaitForAdvice("recover")}'");
 
         AssertServesSpreadKeys(set, "new");
     });
@@ -252,7 +250,7 @@ public sealed class RecoverySourceStories
             var saver = others[0];
             saver.BackUp();
             var lost = set.Lose(Array.FindAll(set.Pods, pod => holders[..2].Contains(pod.Node)));
-            set.WaitForWarning($"recover={lost}");
+            set.WaitForWarning("a majority of the replicas");
             saver.Node.SetWhenServed("a", "new");
             Assert.Null(saver.Node.Call("a deletion", services => services.Keys.DeleteAsync(ScriptedNode.Bytes("deleted"))).Error);
             var settings = new BackupSettings("backups", TimeSpan.FromSeconds(20), Keep: 3);

@@ -266,15 +266,69 @@ public sealed class UnattendedRecoveryStories
     public void Parts_that_have_lost_their_majority_return_although_group_0_has_kept_its_own() => StatefulSet.Run(5, set =>
     {
         WriteSpreadKeys(set, "1");
-        var holders = set.Cluster.ReplicasOf(set.First.Spaces()[0].Prefix)[..2];
-        var id = set.Lose(Array.FindAll(set.Pods, pod => holders.Contains(pod.Node)));
-        set.WaitForWarning($"recover={id}");
+        var id = LoseMajorityOf(set, set.First.Spaces()[0].Prefix);
 
-        set.Desire(5, $"recover = '{id}'");
+        set.Desire(5, $"recover = '{set.WaitForAdvice("recover")}'");
 
         AssertServesSpreadKeys(set, "1");
-        set.WaitForWarning("Remove recover");
         Assert.Equal(id, set.First.View.ClusterId);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_order_for_a_lost_part_does_not_act_on_a_later_loss(bool losesCluster) => StatefulSet.Run(5, set =>
+    {
+        WriteSpreadKeys(set, "1");
+        var part = set.First.Spaces()[0].Prefix;
+        LoseMajorityOf(set, part);
+        var order = set.WaitForAdvice("recover");
+        set.Desire(5, $"recover = '{order}'");
+        AssertServesSpreadKeys(set, "1");
+        set.Pods[4].BackUp();
+
+        var id = losesCluster ? set.Lose(set.Pods[..3]) : LoseMajorityOf(set, part);
+        set.Cluster.Wait(AWhile);
+
+        Assert.Empty(set.Foundations);
+        var next = set.WaitForAdvice("recover", order);
+        Assert.Equal(losesCluster, next == id);
+        set.Desire(5, $"recover = '{next}'");
+        AssertServesSpreadKeys(set, "1");
+    });
+
+    [Fact]
+    public void The_id_of_the_running_cluster_orders_no_recovery_of_a_part() => StatefulSet.Run(5, set =>
+    {
+        WriteSpreadKeys(set, "1");
+        var id = LoseMajorityOf(set, set.First.Spaces()[0].Prefix);
+
+        set.Desire(5, $"recover = '{id}'");
+        set.Cluster.Wait(AWhile);
+
+        Assert.NotEqual(id, set.WaitForAdvice("recover"));
+    });
+
+    [Fact]
+    public void An_order_that_cannot_finish_does_not_act_on_a_group_that_has_served_since() => StatefulSet.Run(5, set =>
+    {
+        set.First.CreateSpace("gone/");
+        set.First.WaitForWholeSpaces();
+        var holders = set.Cluster.ReplicasOf("gone/");
+        var lost = set.Lose(Array.FindAll(set.Pods, pod => holders.Contains(pod.Node)));
+        set.Desire(5, $"recover = '{lost}'");
+        set.WaitForWarning("neither a whole replica nor a backup");
+        set.WaitUntilWhole();
+        set.First.CreateSpace("s/");
+        set.First.SetWhenServed("s/a", "1");
+        set.Cluster.Wait(TimeSpan.FromSeconds(10));
+
+        LoseMajorityOf(set, "s/");
+        set.Cluster.Wait(AWhile);
+
+        set.Desire(5, $"recover = '{set.WaitForAdvice("recover", lost)}'");
+        set.WaitUntilWhole();
+        Assert.Equal("1", set.First.GetWhenServed("s/a"));
     });
 
     [Fact]
@@ -378,6 +432,13 @@ public sealed class UnattendedRecoveryStories
     {
         pod.Node.SetWhenServed("a", value);
         pod.BackUp();
+    }
+
+    /// <summary>Destroys two of the three replicas. Returns the id of the cluster.</summary>
+    private static string LoseMajorityOf(StatefulSet set, string group)
+    {
+        var holders = set.Cluster.ReplicasOf(group)[..2];
+        return set.Lose(Array.FindAll(set.Pods, pod => holders.Contains(pod.Node)));
     }
 
     private static void WriteSpreadKeys(StatefulSet set, string value, int parts = 2)

@@ -1,7 +1,9 @@
 using System.Text;
+using Keva.Node.Base.Text;
 using Keva.Node.Configuration;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Node.Health;
 using Keva.Node.Recovery.Executor;
 using Keva.Node.Recovery.Repairs;
 using Keva.Node.Telemetry.Warnings;
@@ -11,102 +13,140 @@ using Keva.Store.Commands;
 namespace Keva.Node.Recovery.Unattended;
 
 /// <summary>
-/// The last steps for a new or recovered cluster, once group 0 has a leader. A record in group 0 ends a recovery, so that its order does
-/// not act on a later loss.
+/// Decides whether the <see cref="GroupRecovery"/> may run, once group 0 has a leader. That needs a <see cref="RecoveryOrder"/>: either the
+/// order that has founded this cluster, or one that names a loss in it. The leader accepts an order, notes its progress, and ends it.
 /// </summary>
 internal sealed class ClusterCompletion(RecoverySetup setup, GroupRecovery groups)
 {
     private readonly IKeyStore main = setup.Main;
-    private bool isRecoveryFinished;
-    private bool hasCheckedTokens;
+    private bool hasRenewedTokens;
 
-    /// <summary>Every node calls this. Returns what keeps a recovery from finishing; null if nothing does.</summary>
-    /// <param name="expected">The nodes that may have replicas or backups from before a loss.</param>
+    private bool Leads => main.View is { IsReady: true } view && view.Leader == view.Self;
+
+    /// <summary>Every node calls this. Returns what the operator must know or do; null if there is nothing.</summary>
+    /// <param name="expected">The nodes that may have replicas or backups from before a loss; empty without a desired state.</param>
     public async Task<Finding?> ContinueAsync(DesiredState desired, IReadOnlyList<string> expected)
     {
-        var leads = main.View.Leader == main.View.Self && main.View.IsReady;
-
-        // The node has no desired state.
         if (expected.Count == 0)
         {
             return null;
         }
 
-        var cluster = main.View.ClusterId!;
-        var former = await FindUnfinishedAsync(cluster, desired.Lost);
-        if (former is not null)
+        // A node that lags behind must not act on an order that has ended.
+        var consistency = main.View.EvaluateSpaces().All(Serves) ? ReadConsistency.Stale : ReadConsistency.Linearizable;
+        var record = await main.GetAsync(SystemKeys.RecoveryOrder, consistency);
+        if (record.Error is not null)
         {
-            return await FinishAsync(cluster, former, desired, expected, leads);
+            return null;
         }
 
-        // Group 0 may have kept its majority in a loss.
+        var cluster = main.View.ClusterId!;
+        var order = RecoveryOrder.FromRecord(record.Value.Span, cluster) ?? await FindFoundingOrderAsync(cluster, desired);
         var lost = await groups.FindLostAsync();
-        var isRefilling = main.View.EvaluateSpaces().Any(space => space.IsRestoring);
-        if (desired.Lost == cluster && !desired.StartsEmpty && (lost is not null || isRefilling))
+        var unordered = Array.FindAll(lost, space => !IsInForce(order, desired) || !order!.Covers(space.Group));
+        var isNamed = !desired.StartsEmpty && unordered.Any(space => LossId.Of(cluster, space.Group, order?.Id) == desired.Lost);
+        if (Leads && (isNamed ? new RecoveryOrder(cluster, desired.Lost!) : order) is { IsFinished: false } open)
         {
-            return await groups.ContinueAsync(desired, expected, leads);
+            await NoteProgressAsync(open, desired, record);
+        }
+
+        if (unordered.Length > 0)
+        {
+            groups.Withdraw();
+            return isNamed ? null : AdviseOrder(unordered, LossId.Of(cluster, unordered.Min(space => space.Group), order?.Id), desired);
+        }
+
+        if (IsInForce(order, desired) && HasWork(order!))
+        {
+            return await groups.ContinueAsync(order!, desired, expected, Leads);
         }
 
         groups.Withdraw();
-        if (lost is null)
-        {
-            return leads && desired.Lost == cluster ? RecoveryAdvice.IdleOrder : null;
-        }
-
-        return new Finding(
-            $"The data of a majority of the replicas of {lost} is gone.",
-            $"To bring back the newest state in any replica or backup, {RecoveryAdvice.Set("recover", cluster)}"
-            + $"{RecoveryAdvice.AboutSource(desired)}.");
+        return Leads && !IsInForce(order, desired) ? FindLeftOver(desired, cluster) : null;
     }
 
-    /// <summary>
-    /// Returns the lost cluster that this cluster follows, unless that recovery is finished. An operator may remove the order as soon as
-    /// the nodes are ready, while spaces and parts still need the lost cluster's backups.
-    /// </summary>
-    private async Task<string?> FindUnfinishedAsync(string cluster, string? ordered)
+    private static bool Serves(SpaceHealth space) => space.HasMajority == true;
+
+    /// <summary>An operator may remove the founding order as soon as the nodes are ready, while spaces and parts still need it.</summary>
+    private static bool IsInForce(RecoveryOrder? order, DesiredState desired) =>
+        order is { IsFinished: false } && (order.Id == desired.Lost || SuccessorId.Follows(order.Cluster, order.Id));
+
+    private static Finding AdviseOrder(SpaceHealth[] lost, string loss, DesiredState desired) => new(
+        $"The data of a majority of the replicas of {NameList.JoinSpaces(lost.Select(space => space.Prefix))} is gone.",
+        $"To bring back the newest state in any replica or backup, {RecoveryAdvice.Set("recover", loss)}"
+        + $"{RecoveryAdvice.AboutSource(desired)}.");
+
+    /// <summary>These values name no loss that is over, so they would apply to the next one.</summary>
+    private static Finding? FindLeftOver(DesiredState desired, string cluster)
     {
-        if (isRecoveryFinished)
+        if (desired.Lost == cluster)
+        {
+            return new Finding(
+                "The desired state calls this cluster lost, but the cluster has a majority.",
+                "Remove recover, abandon and source from the desired state. Otherwise the nodes act on them after the next loss.");
+        }
+
+        return desired.Source is null
+            ? null
+            : new Finding(
+                "The desired state names a source, but nothing is left to recover.",
+                "Remove source from the desired state. Otherwise it also applies to the next recovery.");
+    }
+
+    /// <summary>Returns the order that has founded this cluster, if the cluster has yet to finish it.</summary>
+    private async Task<RecoveryOrder?> FindFoundingOrderAsync(string cluster, DesiredState desired)
+    {
+        string?[] candidates = [desired.Lost, .. await FormerClusters.ReadAsync(main)];
+        var lost = candidates.OfType<string>()
+            .FirstOrDefault(id => SuccessorId.KindOf(cluster, id) is SuccessorKind.Repaired or SuccessorKind.Restored);
+        if (lost is null)
         {
             return null;
         }
 
-        string?[] candidates = [ordered, .. await FormerClusters.ReadAsync(main)];
-        var lost = Array.Find(candidates, id => id is not null && SuccessorId.KindOf(cluster, id) is not (null or SuccessorKind.RepairedByHand));
-        if (lost is null)
-        {
-            return null;
-        }
-
-        var record = await main.GetAsync(SystemKeys.RecoveryFinished, ReadConsistency.Stale);
-        isRecoveryFinished = record.Error is null && record.Value.Span.SequenceEqual(Encoding.UTF8.GetBytes(cluster));
-        return isRecoveryFinished ? null : lost;
+        var finished = await main.GetAsync(SystemKeys.RecoveryFinished, ReadConsistency.Stale);
+        var isOpen = finished.Error is null && !finished.Value.Span.SequenceEqual(Encoding.UTF8.GetBytes(cluster));
+        return isOpen ? new RecoveryOrder(cluster, lost) : null;
     }
 
-    private async Task<Finding?> FinishAsync(string cluster, string lost, DesiredState desired, IReadOnlyList<string> expected, bool leads)
+    private bool HasWork(RecoveryOrder order)
     {
-        if (leads && !hasCheckedTokens)
+        // A restore has all groups that the backups had.
+        if (SuccessorId.KindOf(order.Cluster, order.Id) == SuccessorKind.Restored)
         {
-            if (desired.Lost == lost)
-            {
-                hasCheckedTokens = await setup.Tokens.RenewAsync();
-            }
-            else
-            {
-                hasCheckedTokens = true;
-            }
+            return false;
         }
 
-        var serves = main.View.EvaluateSpaces().All(space => space is { HasMajority: true, IsRestoring: false });
-        if (SuccessorId.KindOf(cluster, lost) == SuccessorKind.Repaired && (!serves || setup.Spaces.Table.Layout.IsInDoubt))
+        return setup.Spaces.Table.Layout.IsInDoubt || main.View.EvaluateSpaces().Any(space => !Serves(space) && order.Covers(space.Group));
+    }
+
+    /// <param name="record">The order's record, as it was read.</param>
+    private async Task NoteProgressAsync(RecoveryOrder order, DesiredState desired, ReadOutcome record)
+    {
+        var mustRenewTokens = order.Id == desired.Lost && SuccessorId.Follows(order.Cluster, order.Id);
+        if (mustRenewTokens && !hasRenewedTokens)
         {
-            return await groups.ContinueAsync(desired, expected, leads);
+            hasRenewedTokens = await setup.Tokens.RenewAsync();
         }
 
-        if (leads && hasCheckedTokens)
+        var isDone = !HasWork(order) && (hasRenewedTokens || !mustRenewTokens);
+        var next = isDone
+            ? order with { Served = [], IsFinished = true }
+            : order.WithServed(main.View.EvaluateSpaces().Where(Serves).Select(space => space.Group));
+        var value = next.ToRecord();
+        if (record.Value.Span.SequenceEqual(value))
         {
-            await main.TransactAsync(Transaction.Of(TransactionStep.Set(SystemKeys.RecoveryFinished, Encoding.UTF8.GetBytes(cluster))));
+            return;
         }
 
-        return null;
+        List<TransactionStep> steps = [TransactionStep.Set(SystemKeys.RecoveryOrder, value)];
+        if (isDone)
+        {
+            steps.Add(TransactionStep.Set(SystemKeys.RecoveryFinished, Encoding.UTF8.GetBytes(order.Cluster)));
+        }
+
+        // After a failure, the next pass reads the record again.
+        var isUnchanged = Condition.RevisionIs(SystemKeys.RecoveryOrder, record.Found ? record.ModRevision : 0);
+        await main.TransactAsync(new Transaction([isUnchanged], [.. steps], []));
     }
 }

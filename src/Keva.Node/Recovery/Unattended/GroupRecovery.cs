@@ -21,19 +21,18 @@ internal sealed class GroupRecovery(RecoverySetup setup, InventoryTaker taker, I
     /// <summary>Call this while no recovery is under way.</summary>
     public void Withdraw() => exchange.Withdraw();
 
-    /// <summary>Names the groups that can never have a majority again; null if there are none.</summary>
-    public async Task<string?> FindLostAsync()
+    /// <summary>The groups that can never have a majority again.</summary>
+    public async Task<SpaceHealth[]> FindLostAsync()
     {
         var view = View;
         var stopped = view.EvaluateSpaces().Where(space => space is { HasMajority: not true, IsRestoring: false, Replicas.Voters: > 0 });
         if (!stopped.Any())
         {
-            return null;
+            return [];
         }
 
         var peers = await new GossipBoard(setup.Actors, setup.Clock).ListPeersAsync();
-        var lost = stopped.Where(IsLost).Select(space => space.Prefix).ToArray();
-        return lost.Length == 0 ? null : NameList.JoinSpaces(lost);
+        return [.. stopped.Where(IsLost)];
 
         bool IsLost(SpaceHealth space) =>
             !space.Replicas.CanHaveMajorityWithout([.. space.Replicas.Members.Where(IsGone).Select(member => member.Id)]);
@@ -44,7 +43,7 @@ internal sealed class GroupRecovery(RecoverySetup setup, InventoryTaker taker, I
     }
 
     /// <summary>Returns what keeps the recovery from finishing; null if nothing does.</summary>
-    public async Task<Finding?> ContinueAsync(DesiredState desired, IReadOnlyList<string> expected, bool leads)
+    public async Task<Finding?> ContinueAsync(RecoveryOrder order, DesiredState desired, IReadOnlyList<string> expected, bool leads)
     {
         // If a group has been down since a repair, only the backups from before that repair have its keys.
         var former = await FormerClusters.ReadAsync(setup.Main);
@@ -67,7 +66,7 @@ internal sealed class GroupRecovery(RecoverySetup setup, InventoryTaker taker, I
             // If some backups are damaged, the operator's source only allows the recovery to go on. The plan then considers all backups.
             var hasDamage = nodes.Any(node => node.HasProblem);
             var plan = MakePlan(nodes, hasDamage ? null : desired.Source);
-            if (FindObstacle(plan, nodes, desired.Source) is { } obstacle)
+            if ((FindObstacle(plan, nodes, desired.Source) ?? FindLaterLoss(plan, order)) is { } obstacle)
             {
                 return obstacle;
             }
@@ -140,6 +139,21 @@ internal sealed class GroupRecovery(RecoverySetup setup, InventoryTaker taker, I
             RepairStep.Wait wait => new($"The recovery of spaces and parts waits until {wait.Until}.", "Keep all data and backups."),
             _ => new Finding("The recovery of spaces and parts needs an operator.", $"Run {RecoveryAdvice.ManualRepair}."),
         };
+    }
+
+    /// <summary>The plan may see a later loss before the view of the cluster does, and would remove that loss's members, too.</summary>
+    private Finding? FindLaterLoss(RepairPlan plan, RecoveryOrder order)
+    {
+        var later = plan.Sources.Skip(1)
+            .Where(source => source.Kind != SourceKind.Majority)
+            .Select(source => source.Group)
+            .Where(name => setup.Spaces.Table.Named(name) is { } space && !order.Covers(space.Group))
+            .ToArray();
+        return later.Length == 0
+            ? null
+            : new Finding(
+                $"The recovery waits, because {NameList.JoinSpaces(later)} may have been lost after its order.",
+                "Keep all data and backups.");
     }
 
     /// <summary>Returns the last refusal; null if there was none.</summary>

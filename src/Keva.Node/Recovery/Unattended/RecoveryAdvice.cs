@@ -1,6 +1,5 @@
 using Keva.Node.Configuration;
 using Keva.Node.Recovery.Repairs;
-using Keva.Node.Telemetry.Warnings;
 
 namespace Keva.Node.Recovery.Unattended;
 
@@ -8,10 +7,6 @@ namespace Keva.Node.Recovery.Unattended;
 internal static class RecoveryAdvice
 {
     public const string ManualRepair = "keva cluster repair";
-
-    public static readonly Finding IdleOrder = new(
-        "The desired state calls this cluster lost, but the cluster has a majority, and nothing is left to recover.",
-        "Remove recover, abandon and source from the desired state. Otherwise the nodes act on them after the next loss.");
 
     /// <summary>What a node does, such as "joins the cluster 3f…".</summary>
     public static string Describe(RepairStep.InDirectory step) => step switch

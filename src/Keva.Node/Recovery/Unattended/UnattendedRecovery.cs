@@ -104,10 +104,9 @@ internal sealed class UnattendedRecovery
 
     private async Task<RepairStep.InDirectory?> ConferAsync(DesiredState desired, IReadOnlyList<string> expected)
     {
-        // The order that created this cluster stays in the file. That order does not apply to a later loss.
-        var isFulfilled = desired.Lost is { } lost && SuccessorId.Follows(views.Current.ClusterId, lost);
+        var isEarlier = desired.Lost is { } lost && NamesOtherLoss(lost);
         var withoutOrder = new DesiredState { Members = desired.Members, Source = desired.Source };
-        var verdict = await losses.ConferAsync(isFulfilled ? withoutOrder : desired, expected);
+        var verdict = await losses.ConferAsync(isEarlier ? withoutOrder : desired, expected);
         var rounds = verdict.Reason == verdicts.Reason ? verdicts.Count + 1 : 1;
         verdicts = (verdict.Reason, rounds);
         var isEarly = verdict.IsOrdinary && setup.Clock.GetElapsedTime(ledAt) < FormationPatience;
@@ -127,6 +126,14 @@ internal sealed class UnattendedRecovery
         }
 
         return verdict.Step;
+    }
+
+    /// <summary>An order may stay in the file. It does not apply to the loss of the cluster that it has founded or repaired.</summary>
+    private bool NamesOtherLoss(string order)
+    {
+        // A node that waits to replace a lost member shares its inventory for the recovery of that member's spaces and parts.
+        var cluster = views.Current.ClusterId;
+        return SuccessorId.Follows(cluster, order) || (LossId.IsIn(cluster, order) && !views.IsBlank);
     }
 
     private void HoldFormation(string? reason)

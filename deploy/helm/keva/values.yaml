@@ -48,11 +48,11 @@ follower:
 
 # For a cluster, a space or a part that has lost the data of a majority. The pods' logs or keva cluster status name the id.
 recovery:
-  # The id of the cluster to bring back, in quotes.
+  # The id of the lost cluster, or of the loss of a space or a part, in quotes.
   recover: ""
   # The id of a cluster to give up. If no other cluster runs or is recovered, the pods start without keys.
   abandon: ""
-  # The only pod whose data and backups are used. Empty to take the newest state among all pods.
+  # The pod to go on with, even if others may have a newer state. Empty to take the newest state among all pods.
   source: ""
   # A claim with a follower's copy. All pods mount it.
   copyClaim: ""

@@ -22,7 +22,10 @@ internal sealed record DesiredState
     /// <summary>Beside a recovery: a later cluster whose data and backups the operator has given up. Null for none.</summary>
     public string? Discarded { get; init; }
 
-    /// <summary>The only node whose data or backups a recovery may use; null for any node.</summary>
+    /// <summary>
+    /// The node that the operator trusts; null for none. A recovery takes the main group from that node, and does not wait for sources that
+    /// only may be newer.
+    /// </summary>
     public string? Source { get; init; }
 
     /// <exception cref="FormatException">The message names the line and the mistake.</exception>

@@ -18,9 +18,10 @@ public sealed class RecoverySourceStories
     private static readonly string[] SpreadKeys = [.. Enumerable.Range(0, 12).Select(number => $"k/{number}")];
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void The_advised_source_keeps_the_newer_space_in_another_nodes_backups(bool isDamaged) => StatefulSet.Run(5, set =>
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public void A_space_comes_from_the_newest_backups_of_any_node(bool isDamaged, bool namesSource) => StatefulSet.Run(5, set =>
     {
         set.First.CreateSpace("s/");
         set.First.WaitForWholeSpaces();
@@ -42,7 +43,7 @@ public sealed class RecoverySourceStories
 
         var order = $"recover = '{set.Lose([.. set.Wanted.Except([stale, survivor])])}'";
         stale.HeldUntil = TimeSpan.Zero;
-        set.Desire(5, order);
+        set.Desire(5, namesSource && !isDamaged ? $"{order}\nsource = '{survivor}'" : order);
         if (isDamaged)
         {
             set.Desire(5, $"{order}\nsource = '{AdvisedSource(set)}'");
@@ -53,18 +54,46 @@ public sealed class RecoverySourceStories
         Assert.Equal("new", set.First.GetWhenServed("s/a"));
     });
 
-    [Fact]
-    public void The_advised_source_keeps_the_keys_spread() => StatefulSet.Run(3, set =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_main_group_comes_from_the_source_although_another_node_has_a_newer_one(bool isDamaged) => StatefulSet.Run(3, set =>
+    {
+        set.First.SetWhenServed("a", "old");
+        LeaveThirdPodBehind(set);
+        set.First.SetWhenServed("a", "new");
+        set.Pods[0].BackUp();
+        if (isDamaged)
+        {
+            set.Pods[1].Volumes.Backups.Create("n2.backup").Dispose();
+        }
+
+        set.Desire(3, $"recover = '{set.Lose(set.Pods[..2])}'\nsource = 'n3'");
+        set.Pods[2].IsWanted = true;
+
+        AssertServesSpreadKeys(set, "new");
+        Assert.Equal("old", set.First.GetWhenServed("a"));
+        set.WaitForWarning("Remove source");
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_source_with_only_backups_keeps_the_keys_spread(bool isDamaged) => StatefulSet.Run(3, set =>
     {
         LeaveThirdPodBehind(set);
         set.First.SetWhenServed("a", "new");
         set.Pods[0].BackUp();
-        set.Pods[1].Volumes.Backups.Create("n2.backup").Dispose();
         var order = $"recover = '{set.Lose(set.Pods[..2])}'";
         set.Pods[2].IsWanted = true;
-        set.Desire(3, order);
+        if (isDamaged)
+        {
+            set.Pods[1].Volumes.Backups.Create("n2.backup").Dispose();
+            set.Desire(3, order);
+            Assert.Equal("n1", AdvisedSource(set));
+        }
 
-        set.Desire(3, $"{order}\nsource = '{AdvisedSource(set)}'");
+        set.Desire(3, $"{order}\nsource = 'n1'");
 
         AssertServesSpreadKeys(set, "new");
         Assert.IsType<RepairStep.RestoreMain>(Assert.Single(set.Foundations));
@@ -327,13 +356,7 @@ public sealed class RecoverySourceStories
             ChangesWithout = [.. without],
         });
 
-    private static string AdvisedSource(StatefulSet set)
-    {
-        const string Advice = "recovery.source=";
-        set.WaitForWarning(Advice);
-        var warning = set.Pods.Select(pod => pod.Warning).First(text => text.Contains(Advice, StringComparison.Ordinal));
-        return warning.Substring(warning.IndexOf(Advice, StringComparison.Ordinal) + Advice.Length, 2);
-    }
+    private static string AdvisedSource(StatefulSet set) => set.WaitForAdvice("source");
 
     /// <summary>The third pod stops with the value "old" in all spread keys. The other pods then write "new".</summary>
     private static void LeaveThirdPodBehind(StatefulSet set)

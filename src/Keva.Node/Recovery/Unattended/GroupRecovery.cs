@@ -63,16 +63,14 @@ internal sealed class GroupRecovery(RecoverySetup setup, InventoryTaker taker, I
 
         try
         {
-            // If some backups are damaged, the operator's source only allows the recovery to go on. The plan then considers all backups.
-            var hasDamage = nodes.Any(node => node.HasProblem);
-            var plan = MakePlan(nodes, hasDamage ? null : desired.Source);
+            var plan = MakePlan(nodes);
             if ((FindObstacle(plan, nodes, desired.Source) ?? FindLaterLoss(plan, order)) is { } obstacle)
             {
                 return obstacle;
             }
 
             var refusal = await FollowAsync(plan, leads);
-            return refusal ?? DescribeRest(plan, nodes);
+            return refusal ?? DescribeRest(plan);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -81,11 +79,10 @@ internal sealed class GroupRecovery(RecoverySetup setup, InventoryTaker taker, I
     }
 
     /// <exception cref="ClusterRecoveryException">The nodes do not belong together.</exception>
-    private static RepairPlan MakePlan(NodeInventory[] nodes, string? source)
+    private static RepairPlan MakePlan(NodeInventory[] nodes)
     {
-        var backups = nodes.Where(node => source is null || node.Name == source).Select(node => node.DescribeBackup());
         var planner = new RepairPlanner(nodes.Select(node => new SurvivingNode(node.Replicas, Directory: null)));
-        return planner.Plan([.. backups.OfType<BackupInventory>()]);
+        return planner.Plan([.. nodes.Select(node => node.DescribeBackup()).OfType<BackupInventory>()]);
     }
 
     private static string? NewestSaverOf(NodeInventory[] nodes) =>
@@ -119,18 +116,15 @@ internal sealed class GroupRecovery(RecoverySetup setup, InventoryTaker taker, I
         return new Finding($"The recovery of spaces and parts waits: {advice}.", "Keep all data and backups.");
     }
 
-    private static Finding? DescribeRest(RepairPlan plan, NodeInventory[] nodes)
+    private static Finding? DescribeRest(RepairPlan plan)
     {
         if (plan.Steps.OfType<RepairStep.GiveUp>().FirstOrDefault() is { } step)
         {
             var name = OneLine.Format(step.Group);
             var giveUp = step.HasLayout ? $"keva space rebuild {name} --empty" : $"keva space delete {name} --force --yes";
-            var other = MakePlan(nodes, source: null).Sources.FirstOrDefault(one => one.Group == step.Group)?.Backup?.Place;
             return new Finding(
                 $"The recovery has found neither a whole replica nor a backup of '{name}'.",
-                other is not null
-                    ? $"The backups of {other} have these keys. To use them, {RecoveryAdvice.Set("source", other)}."
-                    : $"Restore it from another backup (keva restore FILE --space {name}), or give up its keys ({giveUp}).");
+                $"Restore it from another backup (keva restore FILE --space {name}), or give up its keys ({giveUp}).");
         }
 
         return plan.Steps.OfType<RepairStep.Manual>().FirstOrDefault() switch

@@ -188,9 +188,9 @@ internal sealed class LossJudge(DesiredState desired, IReadOnlyList<string> expe
         var choice = new SuccessorChoice(desired, candidates).Choose();
         if (desired.Source is { } source)
         {
-            // If backups are damaged and the operator names the best node as the source, that only permits the recovery to go on.
-            var isConsent = candidates.Any(node => node.HasProblem) && choice.Best == source;
-            return isConsent ? choice : new SuccessorChoice(desired, Array.FindAll(candidates, node => node.Name == source)).Choose();
+            // The source founds the successor in any case. With only backups, it needs a survivor's table to continue the other groups.
+            var usesTable = choice.Step is RepairStep.RestoreMain or RepairStep.SetAside && choice.Best == source;
+            return usesTable ? choice : new SuccessorChoice(desired, Array.FindAll(candidates, node => node.Name == source)).Choose();
         }
 
         if (nodes.FirstOrDefault(node => !IsExpected(node) && node is not { Log: null, Backup: null }) is { Name: var outsider })

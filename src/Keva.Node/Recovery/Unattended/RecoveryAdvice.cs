@@ -27,7 +27,7 @@ internal static class RecoveryAdvice
 
     /// <summary>A source from an earlier recovery would hide the newest state.</summary>
     public static string AboutSource(DesiredState desired) =>
-        desired.Source is { } source ? $". Also remove source, unless only the data and backups of {source} may be used" : "";
+        desired.Source is { } source ? $". Also remove source, unless you trust {source} more than all other nodes" : "";
 
     public static string ToSkipDamage(string damaged, string source) =>
         $"some backups on {damaged} cannot be used, and may have the newest state; the log there says why. "

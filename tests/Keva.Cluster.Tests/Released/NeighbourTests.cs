@@ -39,6 +39,30 @@ public sealed class NeighbourTests(ITestOutputHelper output)
     }
 
     [FactIfCommit(Releases.Neighbour)]
+    public async Task A_node_gets_the_stop_permit_under_a_leader_of_the_other_release()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, program: await Releases.ProgramOfAsync(Releases.Neighbour));
+        var (present, earlier) = (cluster.Nodes[0], cluster.Nodes[1]);
+        await ChangeProgramAsync(present, program: null);
+        foreach (var (stopping, leader) in new[] { (present, earlier), (earlier, present) })
+        {
+            await cluster.MakeLeaderAsync(leader);
+
+            Assert.Contains($"can spare {stopping.Name}", await stopping.DoAsync("cluster", "await-stop"), StringComparison.Ordinal);
+
+            await Eventually.BecomesTrueAsync(
+                async () =>
+                {
+                    var text = (await leader.Client.SendAsync(HttpMethod.Post, "/v1/cluster/stop-permit")).Text;
+                    Assert.Contains("\"granted\":false", text, StringComparison.Ordinal);
+                    return text.Contains($"\"holder\":\"{stopping.Name}\"", StringComparison.Ordinal);
+                },
+                $"{leader.Name} waits for {stopping.Name}");
+            await ChangeProgramAsync(stopping, stopping.Program);
+        }
+    }
+
+    [FactIfCommit(Releases.Neighbour)]
     public async Task A_new_node_saves_the_changes_of_older_nodes_and_the_older_release_reads_a_built_backup()
     {
         using var backups = new TemporaryDirectory();

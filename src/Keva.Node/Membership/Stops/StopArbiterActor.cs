@@ -109,9 +109,9 @@ internal sealed class StopArbiterActor(StopArbiterSetup setup) : UntypedActor, I
         }
     }
 
-    // A later leader knows more, and must decide for itself.
+    // A leader's decision must not reach a later leader, which knows more. Only a leader can bind a write to its term.
     private void Write(Transaction change, ClusterView view) =>
-        setup.Gateway.Tell(new ClientWrite(change, WriteRouting.Forward) { OnlyInTerm = view.Term });
+        setup.Gateway.Tell(new ClientWrite(change, WriteRouting.Forward) { OnlyInTerm = view.Leader == view.Self ? view.Term : null });
 
     private void OnWritten(WriteOutcome outcome)
     {

@@ -107,5 +107,5 @@ internal sealed class OperatorTerminal(SimulatedCluster cluster)
     private string Describe() => string.Join("; ", cluster.Running.Select(process =>
         $"{process}: {process.Views.Current.NotReadyReason ?? "ready"}, leader {process.Views.Current.LeaderMember?.Name}, "
         + $"layout {process.Spaces.Table.StoredLayout}, "
-        + string.Join(", ", process.Views.Current.EvaluateSpaces().Select(space => $"{space.Prefix} {space.Replicas}"))));
+        + string.Join(", ", process.Views.Evaluate().Spaces.Select(space => $"{space.Prefix} {space.Replicas}"))));
 }

@@ -1,3 +1,4 @@
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Node.Membership.Removals;
@@ -16,7 +17,7 @@ internal sealed class FleetOperator(SimulatedCluster cluster, Fleet fleet, Actio
     public HashSet<SupervisedNode> Removed { get; } = [];
 
     /// <summary>Whether exactly the wanted nodes are members, all of them serve, and every group survives a failure.</summary>
-    public bool IsHealthy => fleet.Wanted.All(node => node.IsAvailable && IsHealthyFor(node.Machine.Process!.Views.Current));
+    public bool IsHealthy => fleet.Wanted.All(node => node.IsAvailable && IsHealthyFor(node.Machine.Process!.Views.Evaluate()));
 
     /// <summary>Whether status shows that the node serves, and lists it under <c>may_stop</c>.</summary>
     public bool MayStop(SupervisedNode node) => AskAnyNode() is { IsReady: true } process
@@ -64,7 +65,7 @@ internal sealed class FleetOperator(SimulatedCluster cluster, Fleet fleet, Actio
     // The command asks each member directly, too, and does not count on one that gives no answer.
     private OverallHealth ReadStatus(SimulatedProcess process)
     {
-        var health = process.Views.Current.EvaluateAll();
+        var health = process.Views.Evaluate().Overall;
         var main = health.Main.WithMembers(member => cluster.Running.Any(other => other.Id == member.Id)
             ? member with { Answered = true }
             : member with { Answered = false, Standing = Doubt(member.Standing) });
@@ -122,9 +123,10 @@ internal sealed class FleetOperator(SimulatedCluster cluster, Fleet fleet, Actio
         return true;
     }
 
-    private bool IsHealthyFor(ClusterView view)
+    private bool IsHealthyFor(ClusterStatus status)
     {
-        var health = view.EvaluateAll();
+        var view = status.View;
+        var health = status.Overall;
         return view.Members.Count == fleet.Wanted.Length && health.Spaces.Leaving.Count == 0
             && (health.Spare > 0 || fleet.Wanted.Length == 1) && !new HealthAdvice(health).Problems.Any();
     }

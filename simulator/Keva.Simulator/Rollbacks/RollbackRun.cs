@@ -95,7 +95,7 @@ internal sealed class RollbackRun(SimulatedCluster cluster, RollbackPlan plan, S
     {
         foreach (var process in cluster.Running)
         {
-            var steps = new HealthAdvice(process.Views.Current.EvaluateAll()).Steps.ToArray();
+            var steps = new HealthAdvice(process.Views.Evaluate().Overall).Steps.ToArray();
             Require(
                 steps[0] == machine.DeservedQuarantine!.StepFor(machine.Name),
                 "all nodes report a contradicting directory",
@@ -119,7 +119,7 @@ internal sealed class RollbackRun(SimulatedCluster cluster, RollbackPlan plan, S
     {
         terminal.Await("all nodes are ready", Faults.AreAllReady);
         cluster.World.AdvanceBy(SettleTime);
-        var problems = cluster.Running.SelectMany(process => new HealthAdvice(process.Views.Current.EvaluateAll()).Problems).ToArray();
+        var problems = cluster.Running.SelectMany(process => new HealthAdvice(process.Views.Evaluate().Overall).Problems).ToArray();
         Require(problems.Length == 0, "the advice leads to a healthy cluster", $"{string.Join("; ", problems)}");
     }
 

@@ -119,7 +119,7 @@ internal sealed class StallRun(SimulatedCluster cluster, StallPlan plan, SeededR
             Require(isTrue, "status names the true cause", $"{node} says of {member.Name}: {member.Standing}, {member.Fitness.Label}");
         }
 
-        var groups = node.Views.Current.EvaluateSpaces().Select(space => space.Replicas).Append(node.Views.Current.Health);
+        var groups = node.Views.Evaluate().Spaces.Select(space => space.Replicas).Append(node.Views.Current.Health);
         var reliesOnVictim = expected >= Handicap.SlowDisk && groups.Any(group => group.Voters == 3
             && group.Members.Any(member => member.Id == victim.Id) && (group.Spare > 0 || group.MayStop.Any(one => one.Id != victim.Id)));
         Require(!reliesOnVictim, "advice does no harm", $"{node} would let a healthy voter stop beside {victim}");

@@ -8,12 +8,12 @@ using Keva.Raft.Messages;
 namespace Keva.Node.Contracts;
 
 /// <summary>The latest view of the cluster, readable from any thread. Only the gateway actor writes it.</summary>
-internal sealed class ClusterViewHolder(ClusterView initial)
+internal sealed class ClusterViewHolder(ClusterView initial, IStatusSource source)
 {
     private volatile ViewPublished latest = new(initial, null);
     private volatile bool wasReady;
 
-    public ClusterView Current => IsStuck() && latest.View is { IsReady: true } view
+    public ClusterView Current => source.IsStuck && latest.View is { IsReady: true } view
         ? view with { IsReady = false, NotReadyReason = $"the node {new MemberFitness(Handicap.Stuck).Fault}" }
         : latest.View;
 
@@ -36,39 +36,16 @@ internal sealed class ClusterViewHolder(ClusterView initial)
     public void Publish(ViewPublished view)
     {
         wasReady |= view.View.IsReady;
-        if (SpaceEvaluator is { } evaluator)
-        {
-            view = view with
-            {
-                View = view.View with
-                {
-                    SpaceEvaluator = evaluator,
-                    IsLeaving = IsLeaving,
-                    HasUnusableCertificate = HasUnusableCertificate,
-                    Detours = Detours,
-                },
-            };
-        }
-
         latest = view.View is { IsReady: false, NotReadyReason: { } reason } && Isolation is not null
             ? view with { View = view.View with { NotReadyReason = $"{reason}; {Isolation}" } }
             : view;
     }
 
-    /// <summary>Each view that is published from now on gets this <see cref="ClusterView.SpaceEvaluator"/>.</summary>
-    internal Func<ClusterView, IReadOnlyList<SpaceHealth>>? SpaceEvaluator { get; init; }
+    /// <summary>Evaluates the whole cluster now. The cost grows with the number of spaces.</summary>
+    public ClusterStatus Evaluate() => source.Evaluate(Current);
 
-    /// <summary>A stuck gateway publishes no views, so its last view would keep saying that the node is ready.</summary>
-    internal Func<bool> IsStuck { get; init; } = static () => false;
-
-    /// <inheritdoc cref="ClusterView.IsLeaving"/>
-    internal Func<NodeId, bool> IsLeaving { get; init; } = static _ => false;
-
-    /// <inheritdoc cref="ClusterView.HasUnusableCertificate"/>
-    internal Func<bool> HasUnusableCertificate { get; init; } = static () => false;
-
-    /// <inheritdoc cref="ClusterView.Detours"/>
-    internal Func<IReadOnlyList<Detour>> Detours { get; init; } = static () => [];
+    /// <summary>Like <see cref="Evaluate()"/>, for a view that the caller has already read.</summary>
+    public ClusterStatus Evaluate(ClusterView view) => source.Evaluate(view);
 
     /// <summary>Whether this node has chosen a cluster, but has never heard from a leader, so that it has no data and no vote.</summary>
     internal bool IsBlank => latest is { Statistics: not null, View: { Term.Value: 0, Health.Voters: 0 } };

@@ -26,16 +26,9 @@ internal sealed class NodeState
             Journal = ports.Journal.Statistics,
             IsInOtherZone = settings.Membership.IsInOtherZone,
         };
-        Views = new ClusterViewHolder(InitialView(settings, identity))
-        {
-            SpaceEvaluator = SpaceHealth.EvaluateAll,
-            IsLeaving = member => Spaces.Table.Leaving.Contains(member.Value),
-            IsStuck = () => Fitness.IsStuck,
-            HasUnusableCertificate = () => ports.Links.HasUnusableCertificate,
-            Detours = () => ports.Links.Detours,
-        };
+        Views = new ClusterViewHolder(InitialView(settings, identity), new NodeStatusSource(Spaces, SpaceHealth, Fitness, ports.Links));
         Inbound = new InboundPeers(ports.Logger, clock, Spaces.Revisions, Fitness, ports.Admission);
-        Readiness = new SpaceReadiness(Spaces, clock) { IsSuccessor = settings.Membership.LeaveOnStop && IsNew };
+        Readiness = new SpaceReadiness(Spaces, Views, clock) { IsSuccessor = settings.Membership.LeaveOnStop && IsNew };
         Feeds = new ChangeFeeds(ports.Memory, clock) { IsAlwaysWanted = settings.Backup is { Changes: true, Directory.Length: > 0 } };
 
         TimeSpan Now() => clock.GetElapsedTime(0);

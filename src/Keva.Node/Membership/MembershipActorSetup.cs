@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Keva.Journal.Directories;
 using Keva.Node.Contracts;
-using Keva.Node.Hosting;
 using Keva.Node.Transport;
 using Microsoft.Extensions.Logging;
 

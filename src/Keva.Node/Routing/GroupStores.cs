@@ -20,6 +20,9 @@ internal sealed class GroupStores(
 
     public IKeyStore Main => cluster;
 
+    /// <summary>The views of group 0.</summary>
+    public required ClusterViewHolder Views { get; init; }
+
     /// <summary>Returns the store that watches keys in all groups together. It serves nothing else.</summary>
     public required Func<KeyValueService> Merges { get; init; }
 

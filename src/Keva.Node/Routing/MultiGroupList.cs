@@ -113,7 +113,7 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
 
     private bool IsSkipped(RaftGroup group, KeyRange range) => range.SkipsUnavailable && !group.IsMain
         && (ReadPoint?.Groups.Contains(group.Name) == false
-            || stores.Main.View.EvaluateSpaces().Any(one => one.Group == group.Number && !CanServe(one, range)));
+            || stores.Views.Evaluate().Spaces.Any(one => one.Group == group.Number && !CanServe(one, range)));
 
     // One replica is enough for a stale list.
     private bool CanServe(SpaceHealth group, KeyRange range) => group.HasMajority != false

@@ -1,3 +1,4 @@
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Raft;
 using Keva.Raft.Membership;
@@ -13,7 +14,7 @@ namespace Keva.Node.Routing;
 /// does a space without a majority. Finally, the node waits until the leaders have reported to all members that it serves, and
 /// until it has taken the vote of a silent voter.
 /// </summary>
-internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider clock)
+internal sealed class SpaceReadiness(SpaceDirectory directory, ClusterViewHolder views, TimeProvider clock)
 {
     /// <summary>
     /// How long a space without a leader can keep this node from becoming ready. A space that has lost its majority must not keep its nodes
@@ -123,7 +124,7 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
 
         return known.Voters.Count(Stays) < Math.Min(space.Replicas, view.Members.Count(member => Stays(member.Id)));
 
-        bool Stays(NodeId node) => view.FindMember(node) is { Status: MemberStatus.Up } && !view.IsLeaving(node);
+        bool Stays(NodeId node) => view.FindMember(node) is { Status: MemberStatus.Up } && !directory.Table.Leaving.Contains(node.Value);
     }
 
     private bool MustWaitFor(Space space, ClusterView view, bool mayStillWait)
@@ -143,7 +144,7 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
             < Math.Min(space.Replicas, view.Members.Count(one => view.IsMember(one.Id)));
         return (isShort || ReplacesMemberOf(known, view))
             && (mayStillWait
-                || (!space.IsSettled && view.EvaluateSpaces().Any(one => one.Group == space.Group && one.HasMajority == true)));
+                || (!space.IsSettled && views.Evaluate(view).Spaces.Any(one => one.Group == space.Group && one.HasMajority == true)));
     }
 
     /// <param name="mayStillWait">Whether a space without a leader still counts as not caught up.</param>

@@ -45,6 +45,9 @@ internal sealed record NodeServices
     /// </summary>
     public required Func<UInt128> NewId { get; init; }
 
+    /// <inheritdoc cref="ClusterViewHolder.Evaluate(ClusterView)"/>
+    public required Func<ClusterView, ClusterStatus> Evaluate { get; init; }
+
     /// <summary>Waits until all healthy members have applied what group 0 has committed.</summary>
     public required Func<Task> AwaitMembers { get; init; }
 

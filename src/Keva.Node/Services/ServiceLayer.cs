@@ -49,6 +49,7 @@ internal sealed class ServiceLayer
             Usage = usage,
             Clock = setup.Clock,
             NewId = setup.NewId,
+            Evaluate = setup.Views.Evaluate,
             AwaitMembers = () => new ReplicaBarrier(setup.Views, setup.Spaces, setup.Actors, setup.Clock).WaitAsync(),
             MeasureQuotas = () => setup.Memory.Budgets.Quotas.Select((quota, index) => (quota.Prefix, setup.Memory.CapacityOfQuota(index))),
         };
@@ -97,6 +98,7 @@ internal sealed class ServiceLayer
             FindSuccessor = route.Replica is null ? null : FindSuccessor,
         })
     {
+        Views = setup.Views,
         Merges = () => Open(FindMerges() ?? gateway),
         Keepers = new MomentKeepers(FindForwarder, setup.Views, setup.Clock),
     };

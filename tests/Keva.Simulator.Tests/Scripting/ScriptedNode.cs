@@ -26,6 +26,9 @@ internal sealed class ScriptedNode(ScriptedCluster cluster, SimulatedMachine mac
     /// <summary>What <c>/v1/cluster</c> shows.</summary>
     public ClusterView View => Process.Views.Current;
 
+    /// <summary>What <c>keva cluster status</c> learns from this node.</summary>
+    public ClusterStatus Status => Process.Views.Evaluate();
+
     public MemberStatus? StatusOf(ScriptedNode member) => View.FindMember(member.Machine.Node)?.Status;
 
     public void Start() => cluster.Start(this);

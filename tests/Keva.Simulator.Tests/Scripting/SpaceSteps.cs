@@ -31,13 +31,13 @@ internal static class SpaceSteps
         var deadline = node.Cluster.Now + TimeSpan.FromMinutes(3);
         while (!node.Process.Spaces.Table.All.All(space => space.IsSettled) || !node.Spaces().All(space => space.IsHealthy))
         {
-            Assert.True(node.Cluster.Now < deadline, string.Join("; ", new HealthAdvice(node.View.EvaluateAll()).Problems));
+            Assert.True(node.Cluster.Now < deadline, string.Join("; ", new HealthAdvice(node.Status.Overall).Problems));
             node.Cluster.Wait(TimeSpan.FromMilliseconds(100));
         }
     }
 
     /// <summary>What <c>keva space list</c> shows.</summary>
-    public static IReadOnlyList<SpaceHealth> Spaces(this ScriptedNode node) => node.View.EvaluateSpaces();
+    public static IReadOnlyList<SpaceHealth> Spaces(this ScriptedNode node) => node.Status.Spaces;
 
     /// <param name="group">The prefix of a space, or the name of a part.</param>
     public static ScriptedNode[] ReplicasOf(this ScriptedCluster cluster, string group)

@@ -79,7 +79,7 @@ public sealed class ScalingStories
 
         set.WaitUntilWhole();
         Assert.All(keys, key => Assert.Equal("1", set.First.GetWhenServed(key)));
-        var problems = new HealthAdvice(set.First.View.EvaluateAll()).Problems;
+        var problems = new HealthAdvice(set.First.Status.Overall).Problems;
         Assert.Contains(problems, text => text.Contains("replica", StringComparison.Ordinal));
     });
 

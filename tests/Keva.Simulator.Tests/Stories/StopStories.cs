@@ -191,7 +191,7 @@ public sealed class StopStories
         {
             cluster.Wait(TimeSpan.FromMilliseconds(25));
             Assert.DoesNotContain(
-                witness.View.EvaluateAll().MayStop, member => member.Name == restarted.Name && member.Standing == MemberStanding.Serves);
+                witness.Status.Overall.MayStop, member => member.Name == restarted.Name && member.Standing == MemberStanding.Serves);
         }
     });
 
@@ -275,7 +275,7 @@ public sealed class StopStories
         Assert.All(set.Pods, pod => Assert.Equal("1", pod.Node.GetWhenServed("a")));
     });
 
-    private static string[] MayStop(ScriptedNode node) => [.. node.View.EvaluateAll().MayStop.Select(member => member.Name)];
+    private static string[] MayStop(ScriptedNode node) => [.. node.Status.Overall.MayStop.Select(member => member.Name)];
 
     private static StopAnswer Ask(ScriptedNode node, StopKind kind = StopKind.Restart) =>
         node.Call("a permit", services => services.Operations.Stops.AskAsync(kind));

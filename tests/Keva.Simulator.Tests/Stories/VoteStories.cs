@@ -158,7 +158,7 @@ public sealed class VoteStories
         cluster.WaitUntil("the vote has moved", () => learner.View.Health.Spare == 1 && learner.View.Health.Serving == 3
             && learner.View.FindMember(old.Machine.Node)!.Role == MemberRole.Learner);
         Assert.Contains($"its vote went to {learner.Name}", learner.View.FindMember(old.Machine.Node)!.LostVote, StringComparison.Ordinal);
-        var advice = new HealthAdvice(learner.View.EvaluateAll());
+        var advice = new HealthAdvice(learner.Status.Overall);
         Assert.EndsWith($"keva cluster down {old.Name}", advice.Steps.Last(), StringComparison.Ordinal);
     });
 

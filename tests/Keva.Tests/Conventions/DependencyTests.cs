@@ -1,6 +1,8 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using Keva.Node.Contracts;
 using Keva.Node.Contracts.Statistics;
+using Keva.Node.Gateway;
 using Keva.Node.Hosting;
 using Keva.Raft;
 
@@ -19,28 +21,12 @@ public sealed class DependencyTests
     // Add nothing to this list.
     private static readonly string[] KnownExceptions =
     [
-        "AutopilotState.HasCapacity",
-        "AutopilotState.IsNeededBySpace",
-        "AutopilotState.IsStopping",
         "BackupGroup.ProbeAsync",
         "BackupPorts.NewChainId",
         "BackupPorts.SharesDisk",
         "BackupSource.VersionRules",
         "ChangeFeeds.Filling",
-        "ClusterRestore.StepDone",
-        "ClusterView.Detours",
-        "ClusterView.HasUnusableCertificate",
-        "ClusterView.IsLeaving",
-        "ClusterView.SpaceEvaluator",
-        "ClusterViewHolder.Detours",
-        "ClusterViewHolder.HasUnusableCertificate",
-        "ClusterViewHolder.IsLeaving",
-        "ClusterViewHolder.IsStuck",
-        "ClusterViewHolder.SpaceEvaluator",
         "HoconReaderOptions.Includes",
-        "NodeFitness.Journal",
-        "SpaceHealth.IsRunning",
-        "StoppedNode.StepDone",
     ];
 
     private static IEnumerable<Type> NodeTypes => typeof(NodePorts).Assembly.GetTypes().Concat(typeof(RaftCore).Assembly.GetTypes());
@@ -58,8 +44,9 @@ public sealed class DependencyTests
         ["Sample.Optional", "Sample.Replaceable", "Sample.WithDefault"], FindOptionalFunctions([typeof(Sample)]).Order());
 
     [Fact]
-    public void No_statistics_object_offers_a_function() => Assert.Empty(NodeTypes
+    public void Statistics_and_views_offer_no_function() => Assert.Empty(NodeTypes
         .Where(type => type.Namespace == typeof(NodeStatistics).Namespace)
+        .Concat([typeof(ClusterView), typeof(MemberView), typeof(ClusterStatus)])
         .SelectMany(FunctionsOf)
         .Select(NameOf));
 

@@ -20,7 +20,8 @@ internal sealed class SpaceSnapshots(GroupStores stores, SpaceDirectory director
     /// <summary>All spaces and parts, in the order of their names.</summary>
     public IEnumerable<BackupGroup> GroupsOf(ClusterView view)
     {
-        var healthy = view.EvaluateSpaces().Where(space => space.HasMajority == true).Select(space => space.Group).ToHashSet();
+        var spaces = stores.Views.Evaluate(view).Spaces;
+        var healthy = spaces.Where(space => space.HasMajority == true).Select(space => space.Group).ToHashSet();
         var table = directory.Table;
         return table.All.Select(space => new BackupGroup(space.Prefix, (revision, cancellation) => OpenAsync(space, revision, cancellation))
         {

@@ -128,7 +128,7 @@ public sealed record ClusterView(
     /// </summary>
     public IReadOnlyList<string> CommandsHeldBackBy { get; init; } = [];
 
-    /// <summary>The health of this view's own Raft group. For the whole cluster, use <see cref="EvaluateAll()"/>.</summary>
+    /// <summary>The health of this view's own Raft group. For the whole cluster, use <see cref="ClusterStatus"/>.</summary>
     internal ClusterHealth Health { get; init; } = ClusterHealth.Empty;
 
     /// <summary>Why this node neither votes nor serves; null if it is not in quarantine.</summary>
@@ -145,20 +145,6 @@ public sealed record ClusterView(
 
     /// <summary>Whether keys may be changing without this node hearing of it.</summary>
     internal bool IsCutOff => Leader.IsNone || IsFarBehind || IsCutOffFromSpace;
-
-    /// <summary>
-    /// Evaluates the health of the spaces from what this node has last heard of them. The cost grows with the number of spaces.
-    /// </summary>
-    internal Func<ClusterView, IReadOnlyList<SpaceHealth>> SpaceEvaluator { get; init; } = static _ => [];
-
-    /// <summary>Whether the table of spaces marks the member as about to leave.</summary>
-    internal Func<NodeId, bool> IsLeaving { get; init; } = static _ => false;
-
-    /// <summary>This node's <see cref="MemberHealth.HasUnusableCertificate"/> at the time of the call.</summary>
-    internal Func<bool> HasUnusableCertificate { get; init; } = static () => false;
-
-    /// <summary>The detours in which this node takes part at the time of the call.</summary>
-    internal Func<IReadOnlyList<Detour>> Detours { get; init; } = static () => [];
 
     /// <summary>The size of each Raft group of the cluster, as far as the leader knows.</summary>
     internal IReadOnlyList<GroupSize> GroupSizes { get; init; } = [];
@@ -184,17 +170,6 @@ public sealed record ClusterView(
     internal IReadOnlyList<string> UpgradeBlockers(int version) => CommandVersion >= version
         ? []
         : [.. Members.Where(member => IsMember(member.Id) && member.CommandVersion < version).Select(member => member.Name)];
-
-    internal IReadOnlyList<SpaceHealth> EvaluateSpaces() => SpaceEvaluator(this);
-
-    internal OverallHealth EvaluateAll() => EvaluateAll(EvaluateSpaces());
-
-    internal OverallHealth EvaluateAll(IReadOnlyList<SpaceHealth> spaces)
-    {
-        var leaving = Members.Where(member => IsLeaving(member.Id)).Select(member => member.Name);
-        var main = HasUnusableCertificate() ? Health.WithUnusableCertificate(Self) : Health;
-        return new OverallHealth(main, SpaceSummaries.Summarize(spaces) with { Leaving = [.. leaving] }) { Detours = Detours() };
-    }
 
     /// <summary>Whether the node is in the Raft configuration. A node that only asks to join is not.</summary>
     internal bool IsMember(NodeId id) => FindMember(id) is { Status: not MemberStatus.Joining };

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Keva.Api;
 using Keva.Journal;
 using Keva.Node.Contracts;
-using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Node.Http.Routes.Cluster;
 using Keva.Node.Telemetry.Measuring;
@@ -22,7 +21,7 @@ internal static class DashboardJson
     {
         json.WriteNumber("at"u8, sample.At.ToUnixTimeMilliseconds());
         json.WriteString("version"u8, sample.Version);
-        WriteCluster(json, sample.View, sample.LeaderContactAge);
+        WriteCluster(json, sample.Status, sample.LeaderContactAge);
         json.WritePropertyName("store"u8);
         Write(json, sample.Store);
         if (sample.Disk is { } disk)
@@ -62,8 +61,9 @@ internal static class DashboardJson
         json.WriteEndArray();
     }
 
-    private static void WriteCluster(Utf8JsonWriter json, ClusterView view, TimeSpan? leaderContactAge)
+    private static void WriteCluster(Utf8JsonWriter json, ClusterStatus status, TimeSpan? leaderContactAge)
     {
+        var view = status.View;
         json.WriteString("node"u8, view.SelfName);
         json.WriteString("node_id"u8, view.Self.ToString());
         json.WriteString("cluster"u8, view.ClusterName);
@@ -80,11 +80,10 @@ internal static class DashboardJson
             json.WriteNumber("leader_contact_ms"u8, Milliseconds(age));
         }
 
-        var spaces = view.EvaluateSpaces();
-        var health = HealthModels.ToModel(view.EvaluateAll(spaces));
+        var health = HealthModels.ToModel(status.Overall);
         json.WritePropertyName("health"u8);
         JsonSerializer.Serialize(json, health, ApiJson.Default.HealthModel);
-        WriteSizes(json, spaces);
+        WriteSizes(json, status.Spaces);
         json.WriteStartArray("members"u8);
         foreach (var member in view.Members)
         {

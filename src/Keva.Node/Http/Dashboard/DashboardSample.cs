@@ -1,7 +1,7 @@
 using Keva.Api;
 using Keva.Journal;
+using Keva.Node.Contracts;
 using Keva.Node.Contracts.Statistics;
-using Keva.Node.Gateway;
 using Keva.Node.Telemetry.Measuring;
 using Keva.Node.Telemetry.Warnings;
 
@@ -10,7 +10,7 @@ namespace Keva.Node.Http.Dashboard;
 /// <summary>The state of one node at one moment, for the dashboard. A property is null if the node does not know its value.</summary>
 /// <param name="At">The time of the sample, by the node's wall clock.</param>
 /// <param name="Version">The program's version.</param>
-/// <param name="View">The cluster as the node sees it.</param>
+/// <param name="Status">The cluster as the node sees it.</param>
 /// <param name="LeaderContactAge">The time since the node last heard from a leader.</param>
 /// <param name="Store">The size of the node's own copy of the store.</param>
 /// <param name="Disk">The disk with the node's data.</param>
@@ -22,7 +22,7 @@ namespace Keva.Node.Http.Dashboard;
 internal sealed record DashboardSample(
     DateTimeOffset At,
     string Version,
-    ClusterView View,
+    ClusterStatus Status,
     TimeSpan? LeaderContactAge,
     StoreSize Store,
     DiskUsage? Disk,

@@ -20,7 +20,7 @@ internal sealed class NodeDashboardSource(ClusterViewHolder views, NodeTelemetry
     public DashboardSample Capture() => new(
         clock.GetUtcNow(),
         NodeVersion.Text,
-        view(),
+        views.Evaluate(view()),
         views.AgeAt(clock.GetElapsedTime(0)),
         StoreSize.FromStatistics(telemetry.Statistics.Store),
         telemetry.Disk,

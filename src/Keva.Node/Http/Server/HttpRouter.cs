@@ -48,7 +48,7 @@ internal sealed class HttpRouter
         cors = new MemberCors(members);
         var page = new DashboardPage(members);
         var health = new HealthEndpoint(service);
-        var described = new ClusterEndpoint(service, options, services.Clock);
+        var described = new ClusterEndpoint(service, services.Evaluate, options, services.Clock);
         HttpRoute[] own =
         [
             new(

@@ -25,7 +25,7 @@ internal sealed class PlacementGuard(SpaceDirectory directory, ClusterViewHolder
 
     // Until this node has caught up, it may not know all spaces.
     public bool IsNeeded(RaftDriver leader, NodeId member) => !views.WasReady || UnappliedSteps(leader).Any(ChangesPlacement)
-        || views.Current.EvaluateSpaces().Any(space => space.Needs(member, directory.Table.Leaving.Select(id => new NodeId(id))));
+        || views.Evaluate().Spaces.Any(space => space.Needs(member, directory.Table.Leaving.Select(id => new NodeId(id))));
 
     public ChangeVeto? CheckChange(RaftDriver leader, ConfigurationChange change)
     {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Keva.Node.Base.Text;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Node.Placement.Replicas;
@@ -52,11 +53,11 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
     private NodeId marked;
     private bool hasUnmarked;
 
-    /// <param name="view">The main Raft group.</param>
     /// <param name="table">The spaces; null if this node has not caught up since its start, so that it may not know all spaces.</param>
     /// <param name="now">Monotonic time.</param>
-    public RemovalStep Next(ClusterView view, SpaceTable? table, TimeSpan now)
+    public RemovalStep Next(ClusterStatus status, SpaceTable? table, TimeSpan now)
     {
+        var view = status.View;
         var member = view.Members.FirstOrDefault(one => request.Name is { } name ? one.Name == name : one.Id == view.Self);
         if (member is null)
         {
@@ -88,7 +89,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
             return new RemovalStep.Remove(member.Id, []);
         }
 
-        return table is null ? WaitOr(mayWait, NotCaughtUp(view)) : NextWithSpaces(view, table, member, mayWait);
+        return table is null ? WaitOr(mayWait, NotCaughtUp(view)) : NextWithSpaces(status, table, member, mayWait);
     }
 
     /// <summary>
@@ -178,11 +179,12 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
                 : $"'{member.Name}' answers; to remove a member that is up, use remove, or leave on that node.")
         : null;
 
-    private RemovalStep NextWithSpaces(ClusterView view, SpaceTable table, MemberView member, bool mayWait)
+    private RemovalStep NextWithSpaces(ClusterStatus status, SpaceTable table, MemberView member, bool mayWait)
     {
+        var view = status.View;
         // The mark may have expired, for example while this node was paused. Without the mark, the member can get new replicas.
         marked = table.Leaving.Contains(marked.Value) ? marked : NodeId.None;
-        var spaces = view.EvaluateSpaces();
+        var spaces = status.Spaces;
         var held = spaces.Where(space => space.IsOn(member.Id)).ToArray();
         var atStake = spaces.Where(space => space.Needs(member.Id, table.Leaving.Select(id => new NodeId(id)))).ToArray();
         if (request.AbandonsSpaces)

@@ -70,7 +70,7 @@ internal sealed class RemovalActor : ReceiveActor, IWithTimers
     {
         var table = setup.Views.WasReady ? setup.Spaces.Table : null;
         var view = setup.Views.Current;
-        switch (ReferenceEquals(view, outdated) ? new RemovalStep.Wait() : removal.Next(view, table, setup.Now()))
+        switch (ReferenceEquals(view, outdated) ? new RemovalStep.Wait() : removal.Next(setup.Views.Evaluate(view), table, setup.Now()))
         {
             case RemovalStep.Wait:
                 Timers.StartSingleTimer(nameof(Tick), new Tick(), TickInterval);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Keva.Node.Configuration;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Raft.Messages;
@@ -11,10 +12,12 @@ namespace Keva.Node.Membership.Stops;
 /// update, a smaller number of pods and an uninstall all begin with the same intent. So a pod waits until the other pods, or the desired
 /// number of members, show the difference.
 /// </summary>
-internal sealed class PodTermination(ClusterView view, MemberRecords records, NumberedNames names)
+internal sealed class PodTermination(ClusterStatus status, MemberRecords records, NumberedNames names)
 {
     /// <summary>Kubernetes ends several pods together, but their intents arrive one by one, within this time.</summary>
     private static readonly TimeSpan IntentSpread = TimeSpan.FromSeconds(2);
+
+    private readonly ClusterView view = status.View;
 
     private bool AreAllEnding => view.Health.Members.All(IsEnding);
 
@@ -67,7 +70,7 @@ internal sealed class PodTermination(ClusterView view, MemberRecords records, Nu
         return view.Members
             .Where(member => view.IsMember(member.Id) && IsSurplus(member))
             .Where(member => member.Status == MemberStatus.Failed ? !member.IsSuspected : HasTerminatedForAWhile(member))
-            .OrderByDescending(member => view.IsLeaving(member.Id))
+            .OrderByDescending(member => status.Leaving.Contains(member.Id))
             .ThenByDescending(member => member.Status == MemberStatus.Failed)
             .ThenBy(member => member.Id == view.Leader)
             .ThenByDescending(member => names.IndexOf(member.Name));
@@ -84,7 +87,7 @@ internal sealed class PodTermination(ClusterView view, MemberRecords records, Nu
             or { Kind: StopKind.Termination, Answer: null or { Outcome: not StopOutcome.Permit } };
 
     private bool IsMissed(MemberView pod) =>
-        view.EvaluateSpaces().Any(space => space.IsOn(pod.Id)) || (pod.Role != MemberRole.Learner && view.Health.Spare < 2);
+        status.Spaces.Any(space => space.IsOn(pod.Id)) || (pod.Role != MemberRole.Learner && view.Health.Spare < 2);
 
     // A smaller number ends all pods from that number on, and a cluster has one member, or enough members to survive a failure.
     private bool MayBeSurplus(MemberView pod)

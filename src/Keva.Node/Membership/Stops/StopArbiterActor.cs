@@ -80,7 +80,7 @@ internal sealed class StopArbiterActor(StopArbiterSetup setup) : UntypedActor, I
         var view = setup.Views.Current;
         desiredMembers = records.Desired?.Count ?? 0;
         setup.Votes.Members = records.VoteOrder;
-        switch (Decides(view) ? new StopPolicy(view, records, setup.Settings, removal).Next() : null)
+        switch (Decides(view) ? new StopPolicy(setup.Views.Evaluate(view), records, setup.Settings, removal).Next() : null)
         {
             case StopAction.Answer answer:
                 Write(records.ToAnswer(answer.Asked, answer.Given), view);

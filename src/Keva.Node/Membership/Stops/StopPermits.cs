@@ -135,7 +135,7 @@ internal sealed class StopPermits(
     private string? FindObjection()
     {
         var view = views.Current;
-        var health = view.EvaluateAll();
+        var health = views.Evaluate(view).Overall;
         if (health.Main.UnusableCertificates.Length > 0)
         {
             return $"{view.SelfName} has an unusable certificate";
@@ -148,7 +148,7 @@ internal sealed class StopPermits(
     private bool NeedsNoPermit()
     {
         var view = views.Current;
-        return view.EvaluateAll().MayStop
+        return views.Evaluate(view).Overall.MayStop
             .Any(member => member.Id == view.Self && member.Standing is MemberStanding.DiskFull or MemberStanding.DiskStalls);
     }
 

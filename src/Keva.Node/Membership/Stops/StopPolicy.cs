@@ -1,3 +1,4 @@
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Node.Membership.Removals;
@@ -40,12 +41,13 @@ internal sealed record RemovalProgress(string? Member, IReadOnlyList<string> Ref
 /// Decides who goes: which member may stop or leave, and which member the desired state removes. The decision is a function of the
 /// arguments alone. Whether the cluster can spare a member is <see cref="OverallHealth.MayStop"/>, which status shows, too.
 /// </summary>
-/// <param name="view">Group 0 and the spaces, as the leader sees them.</param>
-internal sealed class StopPolicy(ClusterView view, MemberRecords records, MembershipSettings settings, RemovalProgress removal)
+/// <param name="status">Group 0 and the spaces, as the leader sees them.</param>
+internal sealed class StopPolicy(ClusterStatus status, MemberRecords records, MembershipSettings settings, RemovalProgress removal)
 {
     public const string AllAreStopping = "all running members are stopping";
 
-    private readonly PodTermination? pods = settings.Names is { } names ? new PodTermination(view, records, names) : null;
+    private readonly ClusterView view = status.View;
+    private readonly PodTermination? pods = settings.Names is { } names ? new PodTermination(status, records, names) : null;
 
     private bool Leads => view.Leader == view.Self;
 
@@ -117,7 +119,7 @@ internal sealed class StopPolicy(ClusterView view, MemberRecords records, Member
             return StopAnswer.Wait("the members are changing");
         }
 
-        var health = view.EvaluateAll();
+        var health = status.Overall;
         if (objection is null && health.MayStop.Any(other => other.Id == member.Id))
         {
             return new StopAnswer(StopOutcome.Permit, $"the cluster can spare {member.Name}");

@@ -132,7 +132,7 @@ internal sealed class LayoutOperations(GroupStores stores, SpaceDirectory direct
             LargeStem = estimate.LargeStem,
             SpansGroups = true,
             Nodes = estimate.Nodes,
-            FailuresSurvivedBefore = view.EvaluateSpaces().Select(space => space.Spare).Append(view.Health.Spare).Min(),
+            FailuresSurvivedBefore = stores.Views.Evaluate(view).Spaces.Select(space => space.Spare).Append(view.Health.Spare).Min(),
             FailuresSurvivedAfter = spares.Append(view.Health.Spare).Min(),
         };
         var failure = ValidatePlan(table, change, plan) ?? (request.IgnoresCapacity ? null : ValidateCapacity(plan));

@@ -251,7 +251,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
     private HostedSpace Add(SpaceChanged change)
     {
         var remote = ForwarderActor.GatewayOf(routing.Forwarder, new GroupId(change.Space.Group));
-        var host = new HostedSpace(change, remote, new ClusterViewHolder(setup.InitialView))
+        var host = new HostedSpace(change, remote, new ClusterViewHolder(setup.InitialView, GroupStatusSource.Instance))
         {
             HadReplica = setup.Checkpoints.Exists(new GroupId(change.Space.Group)),
         };

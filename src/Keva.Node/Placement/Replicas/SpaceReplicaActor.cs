@@ -46,7 +46,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         this.checkpoints = checkpoints;
         this.responder = responder;
         group = new GroupId(first.Space.Group);
-        views = new ClusterViewHolder(setup.InitialView);
+        views = new ClusterViewHolder(setup.InitialView, GroupStatusSource.Instance);
         var options = setup.Gateway with { IsOfSpace = true, NeedsLayout = first.Space.IsFilledByMove };
         statistics.Gateway.Total = setup.Groups.Requests;
         host = new GroupHost(Context, setup.Groups, group, options, checkpoints, views, statistics)

@@ -18,7 +18,7 @@ internal sealed class LocalRepairCluster(SpaceRecovery spaces, ClusterViewHolder
     private static readonly TimeSpan RemovalTimeout = TimeSpan.FromMinutes(1);
 
     public Task<bool> IsDownAsync(string group, CancellationToken cancellation) =>
-        Task.FromResult(views.Current.EvaluateSpaces().Any(space => space.Prefix == group && space.HasMajority != true));
+        Task.FromResult(views.Evaluate().Spaces.Any(space => space.Prefix == group && space.HasMajority != true));
 
     public async Task RemoveAsync(string member, CancellationToken cancellation)
     {

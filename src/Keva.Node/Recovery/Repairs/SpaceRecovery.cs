@@ -70,6 +70,8 @@ internal sealed class SpaceRecovery(
 
     public required ReplicaSurvey Replicas { get; init; }
 
+    public required ClusterViewHolder Views { get; init; }
+
     private Layout Layout => directory.Table.Layout;
 
     /// <summary>Finds the surviving replicas. Unless this is a dry run, then begins to rebuild the space from the best one.</summary>
@@ -141,7 +143,7 @@ internal sealed class SpaceRecovery(
 
         var isRebuilding = directory.Table.RefillOf(space) is not null;
         if (!isRebuilding && !space.IsPart
-            && cluster.View.EvaluateSpaces().Any(health => health.Group == space.Group && health.HasMajority != false)
+            && Views.Evaluate().Spaces.Any(health => health.Group == space.Group && health.HasMajority != false)
             && await operations.IsEmptyAsync(prefix) is { } isEmpty)
         {
             return isEmpty ? null : InUse;

@@ -23,6 +23,8 @@ internal sealed class ClusterCompletion(RecoverySetup setup, GroupRecovery group
 
     private bool Leads => main.View is { IsReady: true } view && view.Leader == view.Self;
 
+    private IReadOnlyList<SpaceHealth> Spaces => setup.Views.Evaluate().Spaces;
+
     /// <summary>Every node calls this. Returns what the operator must know or do; null if there is nothing.</summary>
     /// <param name="expected">The nodes that may have replicas or backups from before a loss; empty without a desired state.</param>
     public async Task<Finding?> ContinueAsync(DesiredState desired, IReadOnlyList<string> expected)
@@ -33,7 +35,7 @@ internal sealed class ClusterCompletion(RecoverySetup setup, GroupRecovery group
         }
 
         // A node that lags behind must not act on an order that has ended.
-        var consistency = main.View.EvaluateSpaces().All(Serves) ? ReadConsistency.Stale : ReadConsistency.Linearizable;
+        var consistency = Spaces.All(Serves) ? ReadConsistency.Stale : ReadConsistency.Linearizable;
         var record = await main.GetAsync(SystemKeys.RecoveryOrder, consistency);
         if (record.Error is not null)
         {
@@ -117,7 +119,7 @@ internal sealed class ClusterCompletion(RecoverySetup setup, GroupRecovery group
             return false;
         }
 
-        return setup.Spaces.Table.Layout.IsInDoubt || main.View.EvaluateSpaces().Any(space => !Serves(space) && order.Covers(space.Group));
+        return setup.Spaces.Table.Layout.IsInDoubt || Spaces.Any(space => !Serves(space) && order.Covers(space.Group));
     }
 
     /// <param name="record">The order's record, as it was read.</param>
@@ -132,7 +134,7 @@ internal sealed class ClusterCompletion(RecoverySetup setup, GroupRecovery group
         var isDone = !HasWork(order) && (hasRenewedTokens || !mustRenewTokens);
         var next = isDone
             ? order with { Served = [], IsFinished = true }
-            : order.WithServed(main.View.EvaluateSpaces().Where(Serves).Select(space => space.Group));
+            : order.WithServed(Spaces.Where(Serves).Select(space => space.Group));
         var value = next.ToRecord();
         if (record.Value.Span.SequenceEqual(value))
         {

@@ -25,7 +25,8 @@ internal sealed class GroupRecovery(RecoverySetup setup, InventoryTaker taker, I
     public async Task<SpaceHealth[]> FindLostAsync()
     {
         var view = View;
-        var stopped = view.EvaluateSpaces().Where(space => space is { HasMajority: not true, IsRestoring: false, Replicas.Voters: > 0 });
+        var spaces = setup.Views.Evaluate(view).Spaces;
+        var stopped = spaces.Where(space => space is { HasMajority: not true, IsRestoring: false, Replicas.Voters: > 0 });
         if (!stopped.Any())
         {
             return [];

@@ -54,7 +54,7 @@ internal sealed class OperatorServices
         };
         var dormant = new DormantReplicas(actors, setup.Checkpoints, clock);
         Replicas = new ReplicaInventory(groups.Main, Views, Directory, replicas, dormant, setup.Statistics.Store, NewestWriteAt);
-        Recovery = new SpaceRecovery(groups.Main, Spaces, Directory, actors, clock) { Replicas = replicas };
+        Recovery = new SpaceRecovery(groups.Main, Spaces, Directory, actors, clock) { Replicas = replicas, Views = Views };
         Repairs = new LocalRepairCluster(Recovery, Views, setup.NodeActor, clock);
         Backups = new BackupSource(
             groups.Main, GroupsOfBackup, () => GroupsWithoutLayout.LayoutToCopy(Directory.Table), new MoveHold(groups.Main).SetAsync)

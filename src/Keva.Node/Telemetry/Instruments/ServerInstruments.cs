@@ -65,12 +65,12 @@ internal static class ServerInstruments
             "keva_server_akka_members", () => AkkaMembers(views.Current), description: "Members of Akka.Cluster by status.");
         meter.CreateObservableGauge(
             "keva_server_failures_tolerated",
-            () => views.Current.EvaluateAll().Spare,
+            () => views.Evaluate().Overall.Spare,
             description: "How many more nodes may fail before writes stop, in a space or outside. Negative if writes have stopped. "
                 + "0 also if this node does not know.");
         meter.CreateObservableGauge(
             "keva_server_spaces",
-            () => Spaces(SpaceSummaries.Summarize(views.Current.EvaluateSpaces())),
+            () => Spaces(SpaceSummaries.Summarize(views.Evaluate().Spaces)),
             description: "All spaces by their health.");
     }
 

@@ -19,7 +19,7 @@ internal static class SpaceInstruments
             description: "1 if this node leads the space, otherwise 0.");
         meter.CreateObservableGauge(
             "keva_space_failures_tolerated",
-            () => views.Current.EvaluateSpaces().Select(space => Measure.Tagged(space.Spare, "space", space.Prefix)),
+            () => views.Evaluate().Spaces.Select(space => Measure.Tagged(space.Spare, "space", space.Prefix)),
             description: "How many more members can fail before the space takes no writes. Negative if it takes none now.");
 
         // After a restart, a replica applies its log only when a leader says what is committed. Until then, its size means nothing.

@@ -1,5 +1,6 @@
 using Keva.Api;
 using Keva.Journal;
+using Keva.Node.Contracts;
 using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
@@ -7,6 +8,7 @@ using Keva.Node.Memory;
 using Keva.Node.Memory.Usage;
 using Keva.Node.Security;
 using Keva.Node.Telemetry.Measuring;
+using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Store.Layouts;
 
@@ -89,7 +91,16 @@ internal sealed record NodeMeasurements(
     /// <summary>How often telemetry could not be sent to the collector.</summary>
     public long ExportErrors { get; init; }
 
-    public OverallHealth Health => View.EvaluateAll(Spaces);
+    /// <inheritdoc cref="ClusterStatus.Leaving"/>
+    public IReadOnlyList<NodeId> Leaving { get; init; } = [];
+
+    /// <inheritdoc cref="ClusterStatus.HasUnusableCertificate"/>
+    public bool HasUnusableCertificate { get; init; }
+
+    /// <inheritdoc cref="ClusterStatus.Detours"/>
+    public IReadOnlyList<Detour> Detours { get; init; } = [];
+
+    public OverallHealth Health => new ClusterStatus(View, Spaces, Leaving, HasUnusableCertificate, Detours).Overall;
 
     /// <summary>The node's use and limit; null before they are known.</summary>
     public NodeCapacity? Capacity { get; init; }

@@ -45,7 +45,7 @@ internal sealed class PartsRule : IWarningRule
     {
         var parts = measurements.Layout?.Rules.Parts ?? 0;
         var nodes = measurements.View.Health.Members.Count;
-        var replicas = measurements.View.EvaluateSpaces().FirstOrDefault(space => SpreadModel.IsPart(space.Prefix))?.WantedReplicas;
+        var replicas = measurements.Spaces.FirstOrDefault(space => SpreadModel.IsPart(space.Prefix))?.WantedReplicas;
         var isUneven = parts > 0 && PartCount.For(nodes, replicas ?? Space.DefaultReplicas, parts) > parts;
         return condition.Update(isUneven, measurements.Now) < Timeout
             ? null

@@ -41,10 +41,14 @@ internal sealed class ClusterHealthModel(int nodes)
     {
         Health = new ClusterHealth([.. members.Select(number => HealthOf(number))], [], hasLeader: true),
         CommandVersion = CommandVersions.Latest,
-        SpaceEvaluator = view => [.. Table.All.Select(space => Evaluate(space, view))],
     };
 
+    public ClusterStatus Status => StatusOf(View);
+
     private int Up => members.First(number => !Down.Contains(number));
+
+    public ClusterStatus StatusOf(ClusterView view) =>
+        ClusterStatus.OfGroup(view) with { Spaces = [.. Table.All.Select(space => Evaluate(space, view))] };
 
     public static NodeId Id(int number) => new((ulong)number);
 

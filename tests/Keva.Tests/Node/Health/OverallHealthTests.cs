@@ -32,7 +32,7 @@ public sealed partial class OverallHealthTests
     public void Every_group_keeps_its_majority_after_a_stop_that_is_reported_as_safe() => Assert.All(RandomClusters(), one =>
     {
         var (cluster, running) = one;
-        var health = cluster.View.EvaluateAll();
+        var health = cluster.Status.Overall;
 
         Assert.All(health.MayStop, member => Assert.True(cluster.SurvivesLossOf((int)member.Id.Value)));
         Assert.True(health.Spare < 1 || running.All(node => cluster.SurvivesLossOf(node)));
@@ -64,7 +64,7 @@ public sealed partial class OverallHealthTests
             {
                 Answered = number == 4,
             });
-        var overall = new ClusterHealthModel(4).View.EvaluateAll() with { Main = new ClusterHealth([.. members], [], hasLeader: false) };
+        var overall = new ClusterHealthModel(4).Status.Overall with { Main = new ClusterHealth([.. members], [], hasLeader: false) };
 
         Assert.StartsWith("start host1, host2 and host3 again", new HealthAdvice(overall).Steps.First(), StringComparison.Ordinal);
     }
@@ -73,7 +73,7 @@ public sealed partial class OverallHealthTests
     public void Stop_advice_names_every_node_that_a_group_needs_for_its_majority() => Assert.All(RandomClusters(), one =>
     {
         var (cluster, running) = one;
-        var advice = new HealthAdvice(cluster.View.EvaluateAll()).Steps.Last();
+        var advice = new HealthAdvice(cluster.Status.Overall).Steps.Last();
         var named = HostNumber().Matches(advice).Select(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)).ToArray();
 
         Assert.All(running.Where(node => !cluster.SurvivesLossOf(node)), node => Assert.Contains(node, named));
@@ -82,7 +82,7 @@ public sealed partial class OverallHealthTests
     [Fact]
     public void Five_nodes_with_a_space_survive_only_one_failure()
     {
-        var health = new ClusterHealthModel(5).With("a/", 1, 2, 3).View.EvaluateAll();
+        var health = new ClusterHealthModel(5).With("a/", 1, 2, 3).Status.Overall;
 
         Assert.Equal((2, 1), (health.Main.Spare, health.Spare));
         Assert.Equal(["safe: stopping any one at a time"], new HealthAdvice(health).Steps);
@@ -94,19 +94,18 @@ public sealed partial class OverallHealthTests
         var cluster = new ClusterHealthModel(5).With("a/", 1, 2, 3);
         cluster.Unheard.Add("a/");
 
-        Assert.Null(cluster.View.EvaluateSpaces()[0].Keys);
-        Assert.Equal(0, cluster.View.EvaluateAll().Spare);
-        Assert.Equal(["host4", "host5"], cluster.View.EvaluateAll().MayStop.Select(member => member.Name));
+        Assert.Null(cluster.Status.Spaces[0].Keys);
+        Assert.Equal(0, cluster.Status.Overall.Spare);
+        Assert.Equal(["host4", "host5"], cluster.Status.Overall.MayStop.Select(member => member.Name));
     }
 
     [Fact]
     public void A_space_without_a_majority_has_no_key_count_and_gets_no_advice_to_remove_nodes()
     {
-        var view = new ClusterHealthModel(5).With("a/", 1, 2, 3).Without(1, 2).View;
-        var advice = new HealthAdvice(view.EvaluateAll());
+        var status = new ClusterHealthModel(5).With("a/", 1, 2, 3).Without(1, 2).Status;
+        var advice = new HealthAdvice(status.Overall);
 
-        Assert.Equal(
-            (false, false, null), (view.EvaluateSpaces()[0].HasMajority, view.EvaluateSpaces()[0].IsLost, view.EvaluateSpaces()[0].Keys));
+        Assert.Equal((false, false, null), (status.Spaces[0].HasMajority, status.Spaces[0].IsLost, status.Spaces[0].Keys));
         Assert.DoesNotContain("survives", advice.Summary, StringComparison.Ordinal);
         Assert.DoesNotContain(advice.Steps, step => step.Contains("keva cluster down host", StringComparison.Ordinal));
     }
@@ -114,10 +113,10 @@ public sealed partial class OverallHealthTests
     [Fact]
     public void A_space_whose_majority_was_removed_is_lost_and_the_advice_is_to_rebuild_it()
     {
-        var view = new ClusterHealthModel(5).With("a/", 1, 2, 3).Removing(1, 2).View;
+        var status = new ClusterHealthModel(5).With("a/", 1, 2, 3).Removing(1, 2).Status;
 
-        Assert.True(view.EvaluateSpaces()[0].IsLost);
-        Assert.Contains(new HealthAdvice(view.EvaluateAll()).Steps, step => step.EndsWith("keva cluster repair", StringComparison.Ordinal));
+        Assert.True(status.Spaces[0].IsLost);
+        Assert.Contains(new HealthAdvice(status.Overall).Steps, step => step.EndsWith("keva cluster repair", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -126,7 +125,7 @@ public sealed partial class OverallHealthTests
         var cluster = new ClusterHealthModel(5).With("a/", 1, 2, 3);
         cluster.Apply(SpaceChanges.Move(cluster.Table.All[0], SpacePlacement.Move(cluster.View, cluster.Table.All[0], Id(1), Id(4))));
 
-        Assert.Equal(["host2", "host3"], cluster.Without(4).View.EvaluateAll().Spaces.Needed);
+        Assert.Equal(["host2", "host3"], cluster.Without(4).Status.Overall.Spaces.Needed);
     }
 
     [GeneratedRegex(@"host(?<number>\d)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Keva.Api;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Http.Routes.Cluster;
 using Keva.Node.Http.Server;
@@ -42,7 +43,8 @@ public sealed class ClusterAndHealthTests
     {
         var spaces = new SpaceSummary { Count = 1, WithoutQuorum = 1, Lost = 1, Needed = ["host1"], Leaving = ["db. one; two"] };
 
-        var advice = HealthModels.ToModel(Views.Leading("host1").WithHealth().EvaluateAll() with { Spaces = spaces }).Advice!;
+        var status = ClusterStatus.OfGroup(Views.Leading("host1").WithHealth());
+        var advice = HealthModels.ToModel(status.Overall with { Spaces = spaces }).Advice!;
 
         Assert.Equal(["step", "step", "warning", "warning"], advice.Select(one => one.Kind));
         Assert.Equal(["keva cluster repair", null, null, null], advice.Select(one => one.Command));

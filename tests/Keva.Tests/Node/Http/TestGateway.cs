@@ -76,6 +76,7 @@ internal sealed class TestGateway : IAsyncDisposable
         Usage = new NodeUsage(TimeProvider.System),
         Clock = TimeProvider.System,
         NewId = () => (ulong)Random.Shared.NextInt64(),
+        Evaluate = ClusterStatus.OfGroup,
         AwaitMembers = () => Task.CompletedTask,
         MeasureQuotas = () => [],
         ReservedBytes = () => 0,

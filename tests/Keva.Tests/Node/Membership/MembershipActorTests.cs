@@ -28,7 +28,7 @@ public sealed class MembershipActorTests
     private static readonly NodeSettings Settings = SettingsLoader.Load(new StartOptions()).Settings!;
 
     private readonly GossipWorld world = new(seed: 1);
-    private readonly ClusterViewHolder views = new(Views.Leaderless with { IsReady = false });
+    private readonly ClusterViewHolder views = new(Views.Leaderless with { IsReady = false }, GroupStatusSource.Instance);
     private readonly MemberOfACluster identities = new();
     private readonly FoundingStatus founding = new();
     private readonly MemoryGossipNetwork gossip;

@@ -27,12 +27,14 @@ public sealed class KeyRouterTests
     {
         var timeout = TimeSpan.FromSeconds(20);
         directory = new SpaceDirectory { Revisions = new RevisionClock(clock) };
+        var views = new ClusterViewHolder(cluster.View, GroupStatusSource.Instance);
         var groups = new GroupStores(cluster, directory, timeout, clock, route => spaces[route])
         {
+            Views = views,
             Merges = () => throw new NotSupportedException(),
         };
-        var coordinator = new CoordinatorClient(new ActorRegistry(), new ClusterViewHolder(cluster.View), timeout, clock, new());
-        store = new KeyRouter(groups, directory, new SpaceReadiness(directory, clock), coordinator, timeout, clock);
+        var coordinator = new CoordinatorClient(new ActorRegistry(), views, timeout, clock, new());
+        store = new KeyRouter(groups, directory, new SpaceReadiness(directory, views, clock), coordinator, timeout, clock);
     }
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);

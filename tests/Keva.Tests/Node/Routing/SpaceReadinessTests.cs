@@ -12,6 +12,7 @@ using Keva.Raft.Messages;
 using Keva.Store.Commands;
 using Keva.Store.Spaces;
 using Keva.Tests.Node.Health;
+using Keva.Tests.Node.Http;
 using Keva.Tests.Store;
 
 namespace Keva.Tests.Node.Routing;
@@ -32,7 +33,8 @@ public sealed class SpaceReadinessTests
     private readonly ManualTime time = new();
     private readonly SpaceReadiness readiness;
 
-    public SpaceReadinessTests() => readiness = new SpaceReadiness(directory, time);
+    public SpaceReadinessTests() =>
+        readiness = new SpaceReadiness(directory, new(Views.Leaderless, GroupStatusSource.Instance), time);
 
     private bool IsReady => readiness.AddTo(Ready).IsReady;
 
@@ -192,6 +194,6 @@ public sealed class SpaceReadinessTests
     private void Publish(Space space, ClusterView view)
     {
         var replica = new SpaceReplica(new StoreStatistics(), ActorRefs.Nobody, Checkpoints: null!);
-        directory.Set(space.Group, new SpaceRoute(ActorRefs.Nobody, new ClusterViewHolder(view), replica));
+        directory.Set(space.Group, new SpaceRoute(ActorRefs.Nobody, new ClusterViewHolder(view, GroupStatusSource.Instance), replica));
     }
 }

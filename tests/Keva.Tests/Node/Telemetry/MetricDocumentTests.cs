@@ -183,7 +183,7 @@ public sealed partial class MetricDocumentTests : IDisposable
             TelemetrySetupFactory.Create(settings), directory, new(), TimeProvider.System, NullLogger.Instance);
         telemetry.Observe(new TelemetrySources
         {
-            Views = new ClusterViewHolder(Views.Leading("host1")),
+            Views = new ClusterViewHolder(Views.Leading("host1"), GroupStatusSource.Instance),
             Traffic = new PeerTraffic(),
             Root = ActorRefs.Nobody,
             Memory = new NodeMemory(MemoryBudgets.Unlimited),

@@ -18,7 +18,7 @@ public sealed class ServerInstrumentTests
         using var meter = new Meter("test");
         using var aggregator = new MetricAggregator(other => ReferenceEquals(other, meter));
         var ready = Views.Leading("host1") with { CommitIndex = 70, AppliedIndex = 70, IsReady = true };
-        var views = new ClusterViewHolder(ready with { CommitIndex = 0, AppliedIndex = 0, IsReady = false });
+        var views = new ClusterViewHolder(ready with { CommitIndex = 0, AppliedIndex = 0, IsReady = false }, GroupStatusSource.Instance);
         ServerInstruments.Add(meter, views, new GatewayStatistics(), new GroupTotals(new NodeStatistics(), views, () => []));
 
         Assert.Empty(Samples());

@@ -64,5 +64,5 @@ public sealed class SpaceWarningTests
     }
 
     private Finding? EvaluateAt(int second, ClusterHealthModel cluster) => rule.Evaluate(
-        WarningRuleTests.Healthy with { Now = TimeSpan.FromSeconds(second), View = cluster.View, Spaces = cluster.View.EvaluateSpaces() });
+        WarningRuleTests.Healthy with { Now = TimeSpan.FromSeconds(second), View = cluster.View, Spaces = cluster.Status.Spaces });
 }

@@ -37,7 +37,7 @@ public sealed class LoopbackCheckTests
     public void Every_view_of_an_unready_node_includes_the_cause_of_its_isolation()
     {
         var ready = Views.Leading("host1");
-        var views = new ClusterViewHolder(ready with { IsReady = false, NotReadyReason = "missing: host2" });
+        var views = new ClusterViewHolder(ready with { IsReady = false, NotReadyReason = "missing: host2" }, GroupStatusSource.Instance);
 
         views.Isolate("nobody gets here");
         Assert.Equal("missing: host2; nobody gets here", views.Current.NotReadyReason);

@@ -15,9 +15,10 @@ using Microsoft.AspNetCore.Http;
 namespace Keva.Node.Http.Routes.Cluster;
 
 /// <summary><c>GET /v1/cluster</c>: returns the cluster as this node sees it. Works without a leader, too.</summary>
-internal sealed class ClusterEndpoint(IKeyStore service, KevaHttpOptions options, TimeProvider clock)
+internal sealed class ClusterEndpoint(
+    IKeyStore service, Func<ClusterView, ClusterStatus> evaluate, KevaHttpOptions options, TimeProvider clock)
 {
-    private readonly SharedClusterModel models = new(view => ToModel(view, view.EvaluateSpaces(), LargestWriteOf(options)), clock);
+    private readonly SharedClusterModel models = new(view => ToModel(view, evaluate(view), LargestWriteOf(options)), clock);
 
     public ValueTask HandleAsync(HttpExchange exchange)
     {
@@ -76,7 +77,7 @@ internal sealed class ClusterEndpoint(IKeyStore service, KevaHttpOptions options
 
     private static long LargestWriteOf(KevaHttpOptions limits) => (long)limits.MaxKeyBytes + limits.MaxValueBytes;
 
-    private static ClusterModel ToModel(ClusterView view, IReadOnlyList<SpaceHealth> spaces, long largestWrite) => new(
+    private static ClusterModel ToModel(ClusterView view, ClusterStatus status, long largestWrite) => new(
         Cluster: view.ClusterName,
         Leader: view.LeaderMember?.Name,
         Term: view.Term.Value,
@@ -89,9 +90,9 @@ internal sealed class ClusterEndpoint(IKeyStore service, KevaHttpOptions options
         CommandVersion: view.CommandVersion,
         UpgradeWaitsFor: [.. view.CommandsHeldBackBy],
         Members: [.. view.Members.Select(ToModel)],
-        Health: HealthModels.ToModel(view.EvaluateAll(spaces)),
+        Health: HealthModels.ToModel(status.Overall),
         NodeId: view.Self.ToString(),
-        FullVoters: FullVoters.Of(view, spaces, largestWrite));
+        FullVoters: FullVoters.Of(view, status.Spaces, largestWrite));
 
     /// <summary>An application does not learn the prefixes of other applications.</summary>
     private string[]? FindFullQuotas(HttpExchange exchange)

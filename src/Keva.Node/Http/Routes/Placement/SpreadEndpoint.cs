@@ -39,7 +39,7 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
 
     private ValueTask<KevaFailure?> GetAsync(HttpExchange exchange) => SendAsync(
         exchange,
-        SpreadModels.ToModel(directory.Table, views.Current, exchange.Token?.Rights, exchange.IsSecured),
+        SpreadModels.ToModel(directory.Table, views.Evaluate(), exchange.Token?.Rights, exchange.IsSecured),
         ApiJson.Default.SpreadModel,
         ReadParameters.RefuseAny(exchange.Target.Query));
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Keva.Api;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Node.Http.Answers;
@@ -15,10 +16,11 @@ namespace Keva.Node.Http.Routes.Placement;
 internal static class SpreadModels
 {
     /// <param name="rights">Null for all rights. A prefix says something about the keys, so not every client sees it.</param>
-    public static SpreadModel ToModel(SpaceTable table, ClusterView view, AccessRights? rights, bool isSecured)
+    public static SpreadModel ToModel(SpaceTable table, ClusterStatus status, AccessRights? rights, bool isSecured)
     {
         var layout = table.Layout;
-        var spaces = view.EvaluateSpaces();
+        var view = status.View;
+        var spaces = status.Spaces;
         var isObserver = rights?.MayObserve != false;
         bool MaySee(string prefix) => isObserver || rights!.MayReadAnyBelow(Encoding.UTF8.GetBytes(prefix));
         GroupLeaderModel GroupOf(string name, string? leader) => new(

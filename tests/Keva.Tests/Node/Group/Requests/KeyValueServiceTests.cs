@@ -13,8 +13,8 @@ public sealed class KeyValueServiceTests
     public void A_stalled_node_fails_reads_as_NotReady_and_writes_as_OutcomeUnknown()
     {
         using var actors = new NodeActors();
-        var service = new KeyValueService(
-            actors.Spawn((_, _) => { }), new ClusterViewHolder(Views.Leading("host1")), TimeSpan.FromMilliseconds(1), TimeProvider.System)
+        var views = new ClusterViewHolder(Views.Leading("host1"), GroupStatusSource.Instance);
+        var service = new KeyValueService(actors.Spawn((_, _) => { }), views, TimeSpan.FromMilliseconds(1), TimeProvider.System)
         {
             FindSuccessor = null,
         };

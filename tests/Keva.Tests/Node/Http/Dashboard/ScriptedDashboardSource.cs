@@ -1,4 +1,5 @@
 using Keva.Journal;
+using Keva.Node.Contracts;
 using Keva.Node.Http.Dashboard;
 using Keva.Node.Telemetry.Measuring;
 using Keva.Node.Telemetry.Warnings;
@@ -32,7 +33,7 @@ internal sealed class ScriptedDashboardSource : IDashboardSource
         return new DashboardSample(
             Noon.AddSeconds(Taken),
             "0.1.0",
-            Views.Leading("host1").WithHealth(),
+            ClusterStatus.OfGroup(Views.Leading("host1").WithHealth()),
             TimeSpan.FromMilliseconds(12.5),
             new StoreSize(Keys: 2, Bytes: 30, Revision: Taken, CheckpointIndex: 9, UnsavedKeys: 1, UnsavedBytes: 15),
             new DiskUsage(FreeBytes: 100, SizeBytes: 1000, JournalBytes: 40, CheckpointBytes: 20),

@@ -30,7 +30,7 @@ public sealed class RemovalTests
 
         foreach (var isUnattended in new[] { earlierIsUnattended, true }.OfType<bool>())
         {
-            var step = new Removal(request with { IsUnattended = isUnattended }, default).Next(cluster.View, cluster.Table, default);
+            var step = new Removal(request with { IsUnattended = isUnattended }, default).Next(cluster.Status, cluster.Table, default);
             cluster.Apply(Assert.IsType<RemovalStep.Write>(step).Change);
         }
 
@@ -42,7 +42,7 @@ public sealed class RemovalTests
     {
         var (cluster, running) = one;
         var node = running[^1];
-        var isNeeded = cluster.View.EvaluateSpaces().Any(space => space.Needs(Id(node)));
+        var isNeeded = cluster.Status.Spaces.Any(space => space.Needs(Id(node)));
 
         var step = Run(cluster, new RemoveMember($"host{node}", OnlyIfFailed: false, Force: true));
 
@@ -157,7 +157,7 @@ public sealed class RemovalTests
         // A settled table shows that node 2 has a replica, which cannot move if the node has failed or the space has no majority.
         var isStuck = !isMoving && (hasFailed || earlier.Contains(1));
         Assert.Equal(isStuck ? KevaError.QuorumAtRisk : KevaError.ChangeUnderWay, Assert.IsType<RemovalStep.Refuse>(step).Failure.Error);
-        Assert.True(cluster.View.EvaluateSpaces()[0].Needs(Id(2)), "the automatic removal of dead nodes would remove the voter");
+        Assert.True(cluster.Status.Spaces[0].Needs(Id(2)), "the automatic removal of dead nodes would remove the voter");
     }
 
     [Fact]
@@ -179,7 +179,7 @@ public sealed class RemovalTests
     {
         var removal = new Removal(Down(1), TimeSpan.Zero);
 
-        Assert.IsType<RemovalStep.Refuse>(removal.Next(new ClusterHealthModel(3).Without(1).View, table: null, TimeSpan.FromMinutes(1)));
+        Assert.IsType<RemovalStep.Refuse>(removal.Next(new ClusterHealthModel(3).Without(1).Status, table: null, TimeSpan.FromMinutes(1)));
     }
 
     [Fact]
@@ -187,7 +187,7 @@ public sealed class RemovalTests
     {
         var cluster = new ClusterHealthModel(5).With("a/", 1, 2, 3).Without(4);
         var removal = new Removal(Down(4), TimeSpan.Zero);
-        RemovalStep Next() => removal.Next(cluster.View, cluster.Table, TimeSpan.Zero);
+        RemovalStep Next() => removal.Next(cluster.Status, cluster.Table, TimeSpan.Zero);
         cluster.Apply(Assert.IsType<RemovalStep.Write>(Next()).Change);
 
         cluster.Apply(SpaceChanges.Unmark(Id(4)));
@@ -204,7 +204,7 @@ public sealed class RemovalTests
         var removal = new Removal(request, TimeSpan.Zero);
         for (var second = 0; second < 60; second++)
         {
-            switch (removal.Next(cluster.View, cluster.Table, TimeSpan.FromSeconds(second)))
+            switch (removal.Next(cluster.Status, cluster.Table, TimeSpan.FromSeconds(second)))
             {
                 case RemovalStep.Write write:
                     cluster.Apply(write.Change);

@@ -1,4 +1,4 @@
-using Keva.Node.Gateway;
+using Keva.Node.Contracts;
 using Keva.Node.Membership;
 using Keva.Node.Membership.Stops;
 using Keva.Tests.Node.Health;
@@ -21,21 +21,23 @@ public sealed class StopPolicyTests
     {
         var (cluster, running) = one;
         var name = $"host{running[^1]}";
-        var view = cluster.View;
+        var status = cluster.Status;
 
-        var answer = AnswerOf(Next(view, Servers, RecordsOf((name, Restart))));
+        var answer = AnswerOf(Next(status, Servers, RecordsOf((name, Restart))));
 
-        Assert.Equal(view.EvaluateAll().MayStop.Any(member => member.Name == name), answer.IsGranted);
+        Assert.Equal(status.Overall.MayStop.Any(member => member.Name == name), answer.IsGranted);
     });
 
     [Fact]
     public void A_space_needs_its_other_replicas_while_one_of_them_is_stopping()
     {
-        var view = new ClusterHealthModel(5).With("a/", 1, 2, 3).View;
-        view = view with { Health = view.Health.WithMembers(member => member with { IsStopping = member.Id == Id(3) }) };
+        var cluster = new ClusterHealthModel(5).With("a/", 1, 2, 3);
+        var health = cluster.View.Health.WithMembers(member => member with { IsStopping = member.Id == Id(3) });
+        var status = cluster.StatusOf(cluster.View with { Health = health });
 
-        Assert.Equal(["host3", "host4", "host5"], view.EvaluateAll().MayStop.Select(member => member.Name));
-        Assert.EndsWith("host3 is stopping", AnswerOf(Next(view, Servers, RecordsOf(("host2", Restart)))).Reason, StringComparison.Ordinal);
+        Assert.Equal(["host3", "host4", "host5"], status.Overall.MayStop.Select(member => member.Name));
+        var answer = AnswerOf(Next(status, Servers, RecordsOf(("host2", Restart))));
+        Assert.EndsWith("host3 is stopping", answer.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -43,27 +45,28 @@ public sealed class StopPolicyTests
     {
         var records = RecordsOf(("host2", Restart with { Objection = "it relays" }));
 
-        var answer = AnswerOf(Next(new ClusterHealthModel(3).View, Servers, records));
+        var answer = AnswerOf(Next(new ClusterHealthModel(3).Status, Servers, records));
 
         Assert.Equal(StopAnswer.Wait("the cluster needs host2: it relays"), answer);
     }
 
     [Fact]
     public void A_member_that_has_stopped_gets_no_answer() =>
-        Assert.Null(Next(new ClusterHealthModel(3).Without(3).View, Servers, RecordsOf(("host3", Restart))));
+        Assert.Null(Next(new ClusterHealthModel(3).Without(3).Status, Servers, RecordsOf(("host3", Restart))));
 
     [Fact]
     public void The_intent_of_a_removed_member_is_deleted() => Assert.Equal(
-        new StopAction.Forget("host4"), Next(new ClusterHealthModel(3).View, Pods, RecordsOf(("host4", Termination))));
+        new StopAction.Forget("host4"), Next(new ClusterHealthModel(3).Status, Pods, RecordsOf(("host4", Termination))));
 
     [Fact]
     public void Under_a_leader_of_the_previous_release_a_node_answers_only_itself_and_removes_nobody()
     {
-        var view = new ClusterHealthModel(5).Without(5).View with { Leader = Id(2) };
+        var cluster = new ClusterHealthModel(5).Without(5);
+        var status = cluster.StatusOf(cluster.View with { Leader = Id(2) });
         var desired = new DesiredMembers(3, Revision: 1, IsRecent: false);
 
-        Assert.Null(Next(view, Pods, RecordsOf(("host3", Restart)) with { Desired = desired }));
-        Assert.Equal(StopOutcome.Permit, AnswerOf(Next(view, Pods, RecordsOf(("host3", Restart), ("host1", Restart)))).Outcome);
+        Assert.Null(Next(status, Pods, RecordsOf(("host3", Restart)) with { Desired = desired }));
+        Assert.Equal(StopOutcome.Permit, AnswerOf(Next(status, Pods, RecordsOf(("host3", Restart), ("host1", Restart)))).Outcome);
     }
 
     [Theory]
@@ -77,7 +80,7 @@ public sealed class StopPolicyTests
         var desired = members is { } count ? new DesiredMembers(count, Revision: 1, IsRecent: true) : null;
         var records = RecordsOf(("host4", answered), ("host5", answered)) with { Desired = desired };
 
-        var action = Next(new ClusterHealthModel(5).View, Pods, records);
+        var action = Next(new ClusterHealthModel(5).Status, Pods, records);
 
         Assert.Equal(removed, (action as StopAction.Remove)?.Request.Name);
     }
@@ -87,15 +90,15 @@ public sealed class StopPolicyTests
     {
         var answered = Termination with { Answer = StopAnswer.Wait("") };
         var records = RecordsOf(("host4", answered), ("host5", answered)) with { Desired = new(3, Revision: 1, IsRecent: true) };
-        var view = new ClusterHealthModel(5).View;
+        var status = new ClusterHealthModel(5).Status;
         var progress = new RemovalProgress(Member: null, Refused: ["host5"]);
 
-        Assert.IsType<StopAction.ReturnPermit>(new StopPolicy(view, records with { Holder = "host5" }, Pods, progress).Next());
-        Assert.Equal("host4", Assert.IsType<StopAction.Remove>(new StopPolicy(view, records, Pods, progress).Next()).Request.Name);
+        Assert.IsType<StopAction.ReturnPermit>(new StopPolicy(status, records with { Holder = "host5" }, Pods, progress).Next());
+        Assert.Equal("host4", Assert.IsType<StopAction.Remove>(new StopPolicy(status, records, Pods, progress).Next()).Request.Name);
     }
 
-    private static StopAction? Next(ClusterView view, MembershipSettings settings, MemberRecords records) =>
-        new StopPolicy(view, records, settings, RemovalProgress.None).Next();
+    private static StopAction? Next(ClusterStatus status, MembershipSettings settings, MemberRecords records) =>
+        new StopPolicy(status, records, settings, RemovalProgress.None).Next();
 
     private static StopAnswer AnswerOf(StopAction? action) => Assert.IsType<StopAction.Answer>(action).Given;
 

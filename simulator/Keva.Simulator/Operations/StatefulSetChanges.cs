@@ -65,7 +65,17 @@ internal sealed class StatefulSetChanges(SimulatedCluster cluster, Fleet fleet, 
 
     private void OnlyUpdate() => fleet.KeptVotes.Around(Update);
 
-    private void Scale() => ScaleTo(random.Between(MinPods, MaxPods));
+    private void Scale() => ScaleAndDrain(random.Between(MinPods, MaxPods));
+
+    // The machine of the highest pod may be drained before the older pods have the new file.
+    private void ScaleAndDrain(int replicas) => ScaleTo(replicas, meanwhile: () =>
+    {
+        if (random.Chance(0.7))
+        {
+            fleet.WaitUntil("all pods are ready", () => fleet.Wanted.All(pod => pod.IsAvailable));
+            fleet.Restart([fleet.Wanted[^1]], StopKind.Termination);
+        }
+    });
 
     // One helm upgrade with a new replicaCount and a new setting.
     private void ScaleAndUpdate() => ScaleTo(random.Between(MinPods, MaxPods), meanwhile: Update);
@@ -85,7 +95,7 @@ internal sealed class StatefulSetChanges(SimulatedCluster cluster, Fleet fleet, 
     // The surplus pods must end before Kubernetes loses its patience, although a remaining pod is down.
     private void ShrinkWithPodDown()
     {
-        ScaleTo(5);
+        ScaleAndDrain(5);
         fleet.WaitUntil("the cluster has five members", () => fleet.Operator.IsHealthy);
         var down = random.Pick(fleet.All[..MinPods]);
         fleet.Faults.KeepDown(down);

@@ -298,6 +298,22 @@ public sealed class UnattendedRecoveryStories
     });
 
     [Fact]
+    public void A_pod_whose_file_is_late_advises_the_order_that_the_others_have() => StatefulSet.Run(5, set =>
+    {
+        WriteSpreadKeys(set, "1");
+        LoseMajorityOf(set, set.First.Spaces()[0].Prefix);
+        var order = set.WaitForAdvice("recover");
+        set.Cluster.Wait(AWhile);
+        var late = set.Wanted.First(pod => pod.Node.IsReady && pod.Node.View.Leader != pod.Node.View.Self);
+
+        set.Desire(5, $"recover = '{order}'");
+        late.DesiredState = "members = 5";
+        set.Cluster.Wait(AWhile);
+
+        Assert.Contains($"recover={order}", late.Warning, StringComparison.Ordinal);
+    });
+
+    [Fact]
     public void The_id_of_the_running_cluster_orders_no_recovery_of_a_part() => StatefulSet.Run(5, set =>
     {
         WriteSpreadKeys(set, "1");

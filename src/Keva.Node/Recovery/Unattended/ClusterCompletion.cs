@@ -55,7 +55,7 @@ internal sealed class ClusterCompletion(RecoverySetup setup, GroupRecovery group
         if (unordered.Length > 0)
         {
             groups.Withdraw();
-            return isNamed ? null : AdviseOrder(unordered, LossId.Of(cluster, unordered.Min(space => space.Group), order?.Id), desired);
+            return isNamed ? null : AdviseOrder(unordered, NameLoss(cluster, unordered, order), desired);
         }
 
         if (IsInForce(order, desired) && HasWork(order!))
@@ -72,6 +72,12 @@ internal sealed class ClusterCompletion(RecoverySetup setup, GroupRecovery group
     /// <summary>An operator may remove the founding order as soon as the nodes are ready, while spaces and parts still need it.</summary>
     private static bool IsInForce(RecoveryOrder? order, DesiredState desired) =>
         order is { IsFinished: false } && (order.Id == desired.Lost || SuccessorId.Follows(order.Cluster, order.Id));
+
+    /// <summary>The leader may have accepted an order that has yet to reach this node's file. Then the loss has its name already.</summary>
+    private static string NameLoss(string cluster, SpaceHealth[] lost, RecoveryOrder? order) =>
+        order is not null && lost.All(space => order.Covers(space.Group))
+            ? order.Id
+            : LossId.Of(cluster, lost.Min(space => space.Group), order?.Id);
 
     private static Finding AdviseOrder(SpaceHealth[] lost, string loss, DesiredState desired) => new(
         $"The data of a majority of the replicas of {NameList.JoinSpaces(lost.Select(space => space.Prefix))} is gone.",

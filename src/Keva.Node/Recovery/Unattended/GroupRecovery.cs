@@ -51,8 +51,10 @@ internal sealed class GroupRecovery(RecoverySetup setup, InventoryTaker taker, I
         var findings = await setup.SurveyBackups([View.ClusterId!, .. Enumerable.Reverse(former)]);
         await exchange.ShareAsync(await taker.TakeAsync(desired, findings), isObsolete: static () => false);
 
-        // A survivor that joins later cannot give its replica to a replaced group.
-        var nodes = exchange.Recent.Where(node => node.IsComplete && node.Replicas.ClusterId == View.ClusterId && node.Desired == desired)
+        // A survivor that joins later cannot give its replica to a replaced group. A blank node can only show that it has yet to join,
+        // and the plan replaces no group until it has.
+        var nodes = exchange.Recent.Where(node => node.Replicas.ClusterId == View.ClusterId)
+            .Where(node => node.IsBlank || (node.IsComplete && node.Desired == desired))
             .ToArray();
         var missing = expected.Except(nodes.Select(node => node.Name), StringComparer.Ordinal).ToArray();
         if (missing.Length > 0)

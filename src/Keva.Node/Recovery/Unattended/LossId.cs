@@ -15,7 +15,7 @@ internal static class LossId
     public static string Of(string cluster, uint group, string? previousOrder) =>
         MarkOf(cluster) + HashOf(string.Create(CultureInfo.InvariantCulture, $"{cluster} {group} {previousOrder}"));
 
-    public static bool IsIn(string? cluster, string id) => cluster is not null && id.StartsWith(MarkOf(cluster), StringComparison.Ordinal);
+    public static bool IsIn(string cluster, string id) => id.StartsWith(MarkOf(cluster), StringComparison.Ordinal);
 
     private static string MarkOf(string cluster) => HashOf($"loss {cluster}");
 

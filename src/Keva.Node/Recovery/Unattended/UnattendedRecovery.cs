@@ -129,12 +129,8 @@ internal sealed class UnattendedRecovery
     }
 
     /// <summary>An order may stay in the file. It does not apply to the loss of the cluster that it has founded or repaired.</summary>
-    private bool NamesOtherLoss(string order)
-    {
-        // A node that waits to replace a lost member shares its inventory for the recovery of that member's spaces and parts.
-        var cluster = views.Current.ClusterId;
-        return SuccessorId.Follows(cluster, order) || (LossId.IsIn(cluster, order) && !views.IsBlank);
-    }
+    private bool NamesOtherLoss(string order) =>
+        views.Current.ClusterId is { } cluster && (SuccessorId.Follows(cluster, order) || LossId.IsIn(cluster, order));
 
     private void HoldFormation(string? reason)
     {

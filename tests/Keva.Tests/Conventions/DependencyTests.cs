@@ -19,15 +19,7 @@ public sealed class DependencyTests
         BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static | BindingFlags.DeclaredOnly;
 
     // Add nothing to this list.
-    private static readonly string[] KnownExceptions =
-    [
-        "BackupGroup.ProbeAsync",
-        "BackupPorts.NewChainId",
-        "BackupPorts.SharesDisk",
-        "BackupSource.VersionRules",
-        "ChangeFeeds.Filling",
-        "HoconReaderOptions.Includes",
-    ];
+    private static readonly string[] KnownExceptions = ["HoconReaderOptions.Includes"];
 
     private static IEnumerable<Type> NodeTypes => typeof(NodePorts).Assembly.GetTypes().Concat(typeof(RaftCore).Assembly.GetTypes());
 

@@ -53,7 +53,7 @@ internal sealed class ChangeArchiver(BackupSettings settings, BackupPorts ports,
 
     public async Task RunAsync()
     {
-        source.Feeds.Filling = alarm.Ring;
+        source.Feeds.Filling += alarm.Ring;
         while (!isStopping)
         {
             var pause = Chain.Interval;

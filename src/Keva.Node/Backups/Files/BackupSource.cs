@@ -48,7 +48,8 @@ internal delegate Task<BackupOpening> OpenSnapshotAt(long revision, Cancellation
 
 /// <summary>What a backup needs to know about one Raft group.</summary>
 /// <param name="Prefix">The prefix of a space, or the name of a part; empty for group 0.</param>
-internal sealed record BackupGroup(ReadOnlyMemory<byte> Prefix, OpenSnapshotAt OpenAsync)
+/// <param name="ProbeAsync">Reads from the group, and returns why that fails. Null if the backup need not check the group first.</param>
+internal sealed record BackupGroup(ReadOnlyMemory<byte> Prefix, OpenSnapshotAt OpenAsync, Func<Task<KevaFailure?>>? ProbeAsync)
 {
     public string Name => Encoding.UTF8.GetString(Prefix.Span);
 
@@ -56,9 +57,6 @@ internal sealed record BackupGroup(ReadOnlyMemory<byte> Prefix, OpenSnapshotAt O
 
     /// <inheritdoc cref="BackupSpace.Replicas"/>
     public int Replicas { get; init; }
-
-    /// <summary>Reads from the group, and returns why that fails. Null if the group is known to have a majority.</summary>
-    public Func<Task<KevaFailure?>>? ProbeAsync { get; init; }
 
     /// <summary>Whether this is a space that waits for its keys from a backup. No node has any of its keys.</summary>
     public bool AwaitsRestore { get; init; }
@@ -101,7 +99,7 @@ internal sealed class BackupSource(
     /// <summary>Without this, each group is shown at a revision of its own.</summary>
     public BackupRevision? Revisions { get; init; }
 
-    public Func<VersionRules> VersionRules { get; init; } = static () => Store.Versions.VersionRules.None;
+    public required Func<VersionRules> VersionRules { get; init; }
 
     public static KevaFailure GroupFailure(string group, KevaFailure failure) => group == RaftGroup.MainName ? failure : failure with
     {

@@ -31,9 +31,9 @@ internal sealed record BackupPorts(
     public FollowerRegistry? Followers { get; init; }
 
     /// <summary>Says whether the backup directory is on the file system of the working directory. May block.</summary>
-    public Func<bool> SharesDisk { get; init; } = static () => false;
+    public required Func<bool> SharesDisk { get; init; }
 
-    public Func<ulong> NewChainId { get; init; } = static () => throw new NotSupportedException("a chain needs a random id");
+    public required Func<ulong> NewChainId { get; init; }
 }
 
 /// <summary>Writes the backups that a <see cref="BackupSchedule"/> asks for. A failure becomes a warning, and never ends a node.</summary>

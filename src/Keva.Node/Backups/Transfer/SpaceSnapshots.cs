@@ -23,11 +23,13 @@ internal sealed class SpaceSnapshots(GroupStores stores, SpaceDirectory director
         var spaces = stores.Views.Evaluate(view).Spaces;
         var healthy = spaces.Where(space => space.HasMajority == true).Select(space => space.Group).ToHashSet();
         var table = directory.Table;
-        return table.All.Select(space => new BackupGroup(space.Prefix, (revision, cancellation) => OpenAsync(space, revision, cancellation))
+        return table.All.Select(space => new BackupGroup(
+            space.Prefix,
+            (revision, cancellation) => OpenAsync(space, revision, cancellation),
+            healthy.Contains(space.Group) ? null : () => ProbeAsync(space))
         {
             Number = space.Group,
             Replicas = BackupSpace.ReplicasOf(space),
-            ProbeAsync = healthy.Contains(space.Group) ? null : () => ProbeAsync(space),
             AwaitsRestore = !space.IsPart && table.RefillOf(space) is { Origin: null },
         });
     }

@@ -23,11 +23,11 @@ internal sealed class ChangeFeeds(NodeMemory memory, TimeProvider clock)
     private long askedAt;
     private volatile bool wasAsked;
 
+    /// <summary>Raised each time that <see cref="FillingBytes"/> were added, on the thread of a store actor.</summary>
+    public event Action? Filling;
+
     /// <summary>Whether the feeds record from the node's start on, because the node has <c>backup.changes</c> itself.</summary>
     public bool IsAlwaysWanted { get; init; }
-
-    /// <summary>Called each time that <see cref="FillingBytes"/> were added, on the thread of a store actor.</summary>
-    public Action Filling { get; set; } = static () => { };
 
     /// <summary>A reader that has this much to read should not pause.</summary>
     public long FillingBytes => memory.Budgets.ChangeFeedBytes / 8;
@@ -100,7 +100,7 @@ internal sealed class ChangeFeeds(NodeMemory memory, TimeProvider clock)
         if (Volatile.Read(ref bytesSinceNotice) >= FillingBytes)
         {
             Volatile.Write(ref bytesSinceNotice, 0);
-            Filling();
+            Filling?.Invoke();
         }
     }
 

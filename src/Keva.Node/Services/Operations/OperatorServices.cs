@@ -121,7 +121,7 @@ internal sealed class OperatorServices
 
     private IReadOnlyList<BackupGroup> GroupsOfBackup() => setup.Actors.TryGet<StoreActor>(out var state)
         ? [
-            new(default, new ReplicaSnapshots(groups.Main, state, setup.Checkpoints, setup.Clock).OpenAsync),
+            new(default, new ReplicaSnapshots(groups.Main, state, setup.Checkpoints, setup.Clock).OpenAsync, ProbeAsync: null),
             .. snapshots.GroupsOf(Views.Current),
         ]
         : [];

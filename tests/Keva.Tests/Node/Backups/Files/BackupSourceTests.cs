@@ -42,7 +42,7 @@ public sealed class BackupSourceTests
         var opened = new FakeSnapshot(["b/1"], chunk: 1, revision: 4);
         var failure = new KevaFailure(KevaError.NotReady, "no");
         Add("b/", opened);
-        groups.Add(new BackupGroup("c/"u8.ToArray(), (_, _) => Task.FromResult(new BackupOpening(null, failure))));
+        groups.Add(GroupOf("c/", (_, _) => Task.FromResult(new BackupOpening(null, failure))));
 
         Assert.Equal(new BackupOpening(null, failure), await OpenAsync(skipsUnavailable));
         Assert.True(opened.Closed.Task.IsCompleted);
@@ -53,7 +53,7 @@ public sealed class BackupSourceTests
     {
         var openings = new Queue<BackupOpening>(
             [new(null, new KevaFailure(KevaError.Busy, "busy")), new(new FakeSnapshot(["b/1"], chunk: 1, revision: 4), null)]);
-        groups.Add(new BackupGroup("b/"u8.ToArray(), (_, _) => Task.FromResult(openings.Dequeue()))
+        groups.Add(GroupOf("b/", (_, _) => Task.FromResult(openings.Dequeue())) with
         {
             ProbeAsync = () => Task.FromResult<KevaFailure?>(null),
         });
@@ -69,7 +69,7 @@ public sealed class BackupSourceTests
         var first = new FakeSnapshot([], chunk: 1, revision: 4);
         var moving = Moving().Closing(new Slice(KeyInterval.UserKeys, Home.Main, Home.Spread(1)));
         layout = moving;
-        groups.Add(new BackupGroup("part:0"u8.ToArray(), (_, _) =>
+        groups.Add(GroupOf("part:0", (_, _) =>
         {
             var snapshot = layout == moving ? first : new FakeSnapshot(["a"], chunk: 1, revision: 8);
             layout = layout == moving ? moving.Switched(keys: 1) : layout;
@@ -88,8 +88,8 @@ public sealed class BackupSourceTests
     [InlineData(false)]
     public async Task A_backup_begins_again_if_a_space_is_created_or_deleted_while_it_opens(bool isCreated)
     {
-        var other = new BackupGroup("c/"u8.ToArray(), (_, _) => Task.FromResult(new BackupOpening(new FakeSnapshot([], 1, 4), null)));
-        groups.Add(new BackupGroup("b/"u8.ToArray(), (_, _) =>
+        var other = GroupOf("c/", (_, _) => Task.FromResult(new BackupOpening(new FakeSnapshot([], 1, 4), null)));
+        groups.Add(GroupOf("b/", (_, _) =>
         {
             groups.Remove(other);
             groups.AddRange(isCreated ? [other] : []);
@@ -106,7 +106,7 @@ public sealed class BackupSourceTests
     public async Task An_unavailable_part_is_listed_as_a_missing_part_and_not_as_a_space()
     {
         layout = Moving();
-        groups.Add(new BackupGroup("part:0"u8.ToArray(), (_, _) => throw new InvalidOperationException())
+        groups.Add(GroupOf("part:0", (_, _) => throw new InvalidOperationException()) with
         {
             ProbeAsync = () => Task.FromResult<KevaFailure?>(new(KevaError.NoLeader, "no")),
         });
@@ -137,7 +137,7 @@ public sealed class BackupSourceTests
     {
         var rule = new VersionRule("s/", VersionRule.DefaultCount, VersionRule.DefaultBudget);
         var openings = 0;
-        groups[0] = new BackupGroup(default, (_, _) =>
+        groups[0] = GroupOf("", (_, _) =>
         {
             if (++openings == 1)
             {
@@ -152,6 +152,8 @@ public sealed class BackupSourceTests
         Assert.Equal((2, isDroppedAgain ? 0 : 1), (openings, opening.Versioned!.Count));
     }
 
+    private static BackupGroup GroupOf(string prefix, OpenSnapshotAt open) => new(Encoding.UTF8.GetBytes(prefix), open, ProbeAsync: null);
+
     private static Layout Moving() => new(1, HomeMap.AllInMain, new LayoutRules([new LayoutRule("", Home.Spread(1))]));
 
     private Task<BackupOpening> OpenAsync(bool skipsUnavailable = false) =>
@@ -165,5 +167,5 @@ public sealed class BackupSourceTests
     }
 
     private void Add(string prefix, FakeSnapshot snapshot) =>
-        groups.Add(new BackupGroup(Encoding.UTF8.GetBytes(prefix), (_, _) => Task.FromResult(new BackupOpening(snapshot, null))));
+        groups.Add(GroupOf(prefix, (_, _) => Task.FromResult(new BackupOpening(snapshot, null))));
 }

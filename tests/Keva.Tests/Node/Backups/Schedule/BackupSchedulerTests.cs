@@ -41,7 +41,11 @@ public sealed class BackupSchedulerTests : IAsyncLifetime
             () => Views.Leading("host1"),
             () => BackupsOnDisk.OpenDirectory(directory.Path, time),
             QueryDisk,
-            LowDiskBytes),
+            LowDiskBytes)
+        {
+            SharesDisk = () => false,
+            NewChainId = () => 1,
+        },
         time,
         NullLogger.Instance);
 

@@ -81,11 +81,16 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
     /// <summary>The names of the members that are known to have an unusable certificate.</summary>
     public string[] UnusableCertificates => [.. members.Where(member => member.HasUnusableCertificate).Select(member => member.Name)];
 
+    /// <summary>Whether a majority may come to depend on such a member. A lagging member still stores entries, and votes.</summary>
+    public static bool MayHelp(MemberStanding standing) =>
+        standing is MemberStanding.Serves or MemberStanding.LagsBehind or MemberStanding.Unknown;
+
     /// <summary>Whether the cluster will certainly accept writes after this member has stopped.</summary>
     public bool SurvivesWithout(NodeId stopped) => SurvivesWithout([stopped]);
 
-    /// <summary>Whether the member may stop beside those that are stopping already. A member that does not serve changes nothing.</summary>
-    public bool CanSpare(MemberHealth member) => Serves(member) ? SurvivesWithout([member.Id, .. Stopping]) : SurvivesWithout(member.Id);
+    /// <summary>Whether the member may stop beside those that are stopping already.</summary>
+    public bool CanSpare(MemberHealth member) =>
+        MayHelp(member.Standing) ? SurvivesWithout([member.Id, .. Stopping]) : SurvivesWithout(member.Id);
 
     internal MemberFitness FitnessOf(NodeId id) => Members.FirstOrDefault(member => member.Id == id)?.Fitness ?? default;
 

@@ -31,7 +31,7 @@ internal sealed record OverallHealth(ClusterHealth Main, SpaceSummary Spaces)
     /// <summary>The running nodes that must not stop, because a Raft group would then accept no writes. Ordered by name.</summary>
     public string[] Needed =>
     [
-        .. Main.Members.Where(member => member.Standing == MemberStanding.Serves && !Main.CanSpare(member)).Select(member => member.Name)
+        .. Main.Members.Where(member => ClusterHealth.MayHelp(member.Standing) && !Main.CanSpare(member)).Select(member => member.Name)
             .Union([.. Spaces.Needed, .. Relays, .. KeptByLeader], StringComparer.Ordinal)
             .Order(StringComparer.Ordinal),
     ];

@@ -54,7 +54,7 @@ internal static class SurveyedHealth
         return new ClusterHealth(members, [.. links], hasLeader);
     }
 
-    /// <summary>The serving members that the leader does not let stop. Status must allow no stop that the leader refuses.</summary>
+    /// <summary>The running members that the leader does not let stop. Status must allow no stop that the leader refuses.</summary>
     /// <param name="basis">The cluster as the leader sees it; if the leader does not answer, as another node sees it.</param>
     public static string[] KeptByLeader(ClusterModel basis, IReadOnlyList<ClusterModel> views)
     {
@@ -66,8 +66,8 @@ internal static class SurveyedHealth
             return [];
         }
 
-        var serving = judged.Members.Where(member => StandingOf(member.Standing) == MemberStanding.Serves);
-        return [.. serving.Select(member => member.Name).Except(judged.Health.MayStop, StringComparer.Ordinal)];
+        var running = judged.Members.Where(member => ClusterHealth.MayHelp(StandingOf(member.Standing)));
+        return [.. running.Select(member => member.Name).Except(judged.Health.MayStop, StringComparer.Ordinal)];
     }
 
     public static Detour[] DetoursOf(IReadOnlyList<MemberAnswer> answers) =>

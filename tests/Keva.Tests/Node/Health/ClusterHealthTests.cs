@@ -131,7 +131,8 @@ public sealed class ClusterHealthTests
         for (var i = 0; i < RandomClusters; i++)
         {
             var health = RandomCluster(random).WithMembers(member => member with { IsStopping = random.Next(4) == 0 });
-            foreach (var stopped in health.MayStop.Where(member => member.Standing == Serves && health.Stopping.Length > 0))
+            var storing = health.MayStop.Where(member => member.Standing is not (Silent or DiskFull or DiskStalls));
+            foreach (var stopped in storing.Where(_ => health.Stopping.Length > 0))
             {
                 stops++;
                 Assert.True(CanDecideWithout(health, [stopped.Id, .. health.Stopping]), $"{Describe(health)}: {stopped.Name} is needed");

@@ -1,6 +1,7 @@
 using Keva.Node.Contracts;
 using Keva.Node.Membership;
 using Keva.Node.Membership.Stops;
+using Keva.Raft.Messages;
 using Keva.Tests.Node.Health;
 using static Keva.Tests.Node.Health.ClusterHealthModel;
 
@@ -38,6 +39,21 @@ public sealed class StopPolicyTests
         Assert.Equal(["host3", "host4", "host5"], status.Overall.MayStop.Select(member => member.Name));
         var answer = AnswerOf(Next(status, Servers, RecordsOf(("host2", Restart))));
         Assert.EndsWith("host3 is stopping", answer.Reason, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData((int)MemberStanding.LagsBehind, false)]
+    [InlineData((int)MemberStanding.Unknown, false)]
+    [InlineData((int)MemberStanding.DiskFull, true)]
+    public void While_one_of_three_voters_is_stopping_another_may_stop_only_if_it_stores_nothing(int standing, bool mayStop)
+    {
+        var cluster = new ClusterHealthModel(3);
+        var health = cluster.View.Health
+            .WithMembers(member => member with { IsStopping = member.Id == Id(2) })
+            .WithMembers(member => member.Id == Id(3) ? member with { Standing = (MemberStanding)standing } : member);
+        var status = cluster.StatusOf(cluster.View with { Health = health });
+
+        Assert.Equal(mayStop, AnswerOf(Next(status, Servers, RecordsOf(("host3", Restart)))).IsGranted);
     }
 
     [Fact]

@@ -162,6 +162,25 @@ public sealed class StopStories
         Assert.All(cluster.Nodes, node => Assert.Equal(node == full, Ask(node).IsGranted));
     });
 
+    [Theory]
+    [InlineData(1.5)]
+    [InlineData(2.5)]
+    [InlineData(3.5)]
+    public void A_node_with_a_slow_disk_learns_that_it_has_the_permit(double secondsPerSync) => Story.Run(cluster =>
+    {
+        cluster.WaitUntil("any node may stop", () => cluster.Nodes.All(node => node.View.Health.Spare == 1));
+        var slow = cluster.Follower;
+        slow.Machine.Journal.MaximumLatency = TimeSpan.FromSeconds(secondsPerSync);
+        slow.Machine.Journal.MinimumLatency = slow.Machine.Journal.MaximumLatency;
+        var began = cluster.Now;
+
+        while (Ask(slow) is { IsGranted: false } refusal)
+        {
+            Assert.True(cluster.Now - began < StopIntent.Lifetime, refusal.Reason);
+            cluster.Wait(TimeSpan.FromSeconds(1));
+        }
+    });
+
     [Fact]
     public void A_node_that_a_space_needs_gets_no_permit() => Story.Run(new ClusterShape(Nodes: 5), cluster =>
     {

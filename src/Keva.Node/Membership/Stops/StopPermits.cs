@@ -24,7 +24,11 @@ internal sealed class StopPermits(
     // A request takes several seconds while the cluster has no leader.
     private static readonly TimeSpan RefusalLifetime = TimeSpan.FromSeconds(8);
 
+    // A disk that takes longer to store the answer counts as stalled.
+    private static readonly TimeSpan MaxAnswerDelay = TimeSpan.FromSeconds(8);
+
     private volatile StopWait? wait;
+    private volatile OpenIntent? unanswered;
     private volatile Refusal? lastRefusal;
     private volatile bool wasAsked;
 
@@ -85,6 +89,7 @@ internal sealed class StopPermits(
     public async Task<KevaFailure?> ReturnAsync()
     {
         wait = null;
+        unanswered = null;
         lastRefusal = null;
         node.Tell(CancelStop.Instance, ActorRefs.NoSender);
         var records = await MemberRecords.ReadAsync(main, ReadConsistency.Linearizable);
@@ -115,15 +120,29 @@ internal sealed class StopPermits(
     private async Task<StopAnswer> AskLeaderAsync(StopIntent intent)
     {
         var self = views.Current.SelfName;
-        var written = await main.TransactAsync(MemberRecords.ToAsk(self, intent with { Objection = FindObjection() }));
-        if (written.Error is { } failure)
+
+        // A new intent would overwrite an answer that is still on its way. A node with a slow disk would then never read one.
+        var awaitsAnswer = unanswered is { } open && open.Kind == intent.Kind && Now - open.WrittenAt < MaxAnswerDelay;
+        if (!awaitsAnswer)
         {
-            return new StopAnswer(StopOutcome.Unanswered, failure.Message);
+            unanswered = null;
+            var written = await main.TransactAsync(MemberRecords.ToAsk(self, intent with { Objection = FindObjection() }));
+            if (written.Error is { } failure)
+            {
+                return new StopAnswer(StopOutcome.Unanswered, failure.Message);
+            }
+
+            unanswered = new OpenIntent(intent.Kind, Now);
         }
 
-        // This node has applied its write, so it cannot read the answer to an earlier request.
-        var answer = await Polling.UntilAsync(ReadAnswerAsync, read => read is not null, AnswerTimeout, clock);
-        return answer ?? new StopAnswer(StopOutcome.Unanswered, "the leader has not answered yet");
+        // This node has applied its write, so it cannot read the answer to an earlier intent.
+        if (await Polling.UntilAsync(ReadAnswerAsync, read => read is not null, AnswerTimeout, clock) is not { } answer)
+        {
+            return new StopAnswer(StopOutcome.Unanswered, "the leader has not answered yet");
+        }
+
+        unanswered = null;
+        return answer;
 
         async Task<StopAnswer?> ReadAnswerAsync()
         {
@@ -154,6 +173,8 @@ internal sealed class StopPermits(
 
     private async Task<KevaFailure?> WithdrawAsync(MemberRecords records) =>
         records.ToWithdraw(views.Current.SelfName) is { } change ? (await main.TransactAsync(change)).Error : null;
+
+    private sealed record OpenIntent(StopKind Kind, TimeSpan WrittenAt);
 
     private sealed record Refusal(string Reason, TimeSpan At);
 }

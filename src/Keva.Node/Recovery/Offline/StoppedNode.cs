@@ -87,15 +87,15 @@ internal sealed class StoppedNode : IDisposable
             RequireRecoverable(held);
             opened = held.OpenJournal();
             var checkpoint = await LoadCheckpointAsync(held, GroupId.Zero);
-            var log = await opened.ReadAsync(GroupId.Zero);
-            var plan = ClusterRecovery.Plan(held.Identity, log, checkpoint);
+            var mainLog = await opened.ReadAsync(GroupId.Zero);
+            var plan = ClusterRecovery.Plan(held.Identity, mainLog, checkpoint);
             var replicas = new List<(Space Space, StoredGroup? Replica)>();
             foreach (var space in plan.State.Spaces.All)
             {
                 replicas.Add((space, await StoredGroup.FindAsync(space, plan.State.Spaces, one => ReadReplicaAsync(held, opened, one))));
             }
 
-            return new StoppedNode(held, opened, log, plan, replicas);
+            return new StoppedNode(held, opened, mainLog, plan, replicas);
         }
         catch
         {

@@ -54,7 +54,7 @@ internal sealed record BackupInventory(BackupDescription Description, IReadOnlyD
 
     /// <summary>When the group had the keys that are in the backup.</summary>
     public DateTimeOffset TimeOf(string group) => Description.Find(group)?.From is { } earlier
-        ? DateTime.SpecifyKind(earlier.Time, DateTimeKind.Utc)
+        ? new DateTimeOffset(earlier.Time.Ticks, TimeSpan.Zero)
         : Description.TakenAt;
 
     /// <summary>Whether the backup was taken with exactly these Raft groups and rules, so that each key has the same owner.</summary>

@@ -86,6 +86,12 @@ internal sealed class BackupCombination
             return false;
         }
 
+        // A backup from before a space was created would make that space look empty. The keys of a new part were in other groups.
+        if (backup.Find(group) is null && !BackupSpace.IsPartName(group))
+        {
+            return false;
+        }
+
         // If the backup is partial, too, the group's keys must not have been in one of its missing groups.
         var hasSameHomes = backup.ClusterId == Newest.ClusterId && backup.FindLayout()?.Number == layout.Number;
         return backup.IsComplete || (hasSameHomes && backup.Find(group) is { IsMissing: false });

@@ -59,6 +59,14 @@ public sealed class BackupCombinationTests
     }
 
     [Fact]
+    public void A_space_that_no_earlier_backup_lists_stays_missing_instead_of_looking_empty()
+    {
+        var beforeSpaces = Describe(10, missing: []).With([], layout: null);
+
+        Assert.Equal(["a/"], new BackupCombination([beforeSpaces, Describe(20, missing: ["a/"])]).Describe().MissingSpaces);
+    }
+
+    [Fact]
     public void Only_the_filled_groups_lack_the_keys_that_the_changes_have_left_out()
     {
         var built = Describe(10, missing: []) with { Without = ["a/cache/", "b/", "cache/"] };

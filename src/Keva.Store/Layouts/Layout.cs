@@ -76,9 +76,12 @@ internal sealed record Layout(long Number, HomeMap Homes, LayoutRules Rules)
         .Select(range => range.Keys);
 
     /// <summary>Whether keys have moved into the group between the earlier layout and this one.</summary>
-    public bool HasBroughtKeys(string group, Layout earlier) => earlier.Number < Number && Homes.Ranges
+    public bool HasBroughtKeys(string group, Layout earlier) => earlier.Number < Number && HasMoreKeys(group, earlier);
+
+    /// <summary>Whether the group has keys by this layout that another group has by the other layout.</summary>
+    public bool HasMoreKeys(string group, Layout other) => Homes.Ranges
         .Where(range => range.Home.Groups.Contains(group, StringComparer.Ordinal))
-        .Any(range => earlier.Homes.In(range.Keys).Any(before => !range.Home.AddsNoKeys(group, before.Home)));
+        .Any(range => other.Homes.In(range.Keys).Any(before => !range.Home.AddsNoKeys(group, before.Home)));
 
     /// <summary>The prefixes under which the group has keys. The empty prefix stands for any key.</summary>
     public IEnumerable<string> PrefixesOf(string group) => Homes.Ranges

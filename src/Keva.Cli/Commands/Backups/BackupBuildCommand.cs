@@ -102,10 +102,15 @@ internal static class BackupBuildCommand
             }
 
             using var file = AtomicOutputFile.Create(output);
-            var (description, keys, bytes) = await CombinedBackupWriter.WriteAsync(readers, file.Content, cancellation);
+            var (description, keys, bytes, skipped) = await CombinedBackupWriter.WriteAsync(readers, file.Content, cancellation);
             file.Complete();
             var built = new BackupSummary(description, keys, bytes);
             built.WarnOfMissingSpaces("no other backup can fill it");
+            foreach (var warning in skipped)
+            {
+                Terminal.Error(Terminal.OneLine(warning));
+            }
+
             return built;
         }
         finally

@@ -1,5 +1,7 @@
+using System.Globalization;
 using System.Text;
 using Keva.Api;
+using Keva.Node.Base.Text;
 using Keva.Store.Layouts;
 using Keva.Store.Spaces;
 
@@ -27,8 +29,20 @@ internal sealed class BackupCombination
     public BackupDescription Newest => backups[0];
 
     /// <summary>The backup that gives the group its keys; null if none can.</summary>
-    public BackupDescription? SourceOf(string group) =>
-        Newest.Find(group) is { IsMissing: true } ? Array.Find(backups, backup => CanFill(backup, group)) : Newest;
+    public BackupDescription? SourceOf(string group) => Newest.Find(group) is { IsMissing: true }
+        ? backups.Where(backup => CanFill(backup, group)).MaxBy(backup => backup.RevisionOf(group))
+        : Newest;
+
+    /// <summary>Names each backup that has a later state of a group than the result.</summary>
+    public IEnumerable<string> DescribeSkipped() =>
+        from saved in Newest.Groups
+        let taken = SourceOf(saved.Prefix)?.RevisionOf(saved.Prefix) ?? -1
+        from backup in backups
+        where backup.Find(saved.Prefix) is { IsMissing: false } && backup.RevisionOf(saved.Prefix) > taken
+        select string.Create(
+            CultureInfo.InvariantCulture,
+            $"the backup of revision {backup.Revision} has a later state of {NameList.JoinSpaces([saved.Prefix])}, "
+            + $"but cannot be combined with the backup of revision {Newest.Revision}");
 
     /// <summary>The Raft group that had the key in the newest backup. Without a known layout, that backup gives all keys.</summary>
     public string OwnerOf(ReadOnlySpan<byte> key) => layout?.OwnerOf(key) ?? RaftGroup.MainName;
@@ -92,9 +106,19 @@ internal sealed class BackupCombination
             return false;
         }
 
-        // If the backup is partial, too, the group's keys must not have been in one of its missing groups.
-        var hasSameHomes = backup.ClusterId == Newest.ClusterId && backup.FindLayout()?.Number == layout.Number;
-        return backup.IsComplete || (hasSameHomes && backup.Find(group) is { IsMissing: false });
+        // A replaced replica may have missed keys that moved into its group.
+        if (!backup.HasMain && Newest.Rules is not null)
+        {
+            return false;
+        }
+
+        if (backup.IsComplete)
+        {
+            return true;
+        }
+
+        // Keys that have moved into the group since then may have been in a group that the backup lacks.
+        return backup.Find(group) is { IsMissing: false } && backup.FindLayout() is { } earlier && !layout.HasMoreKeys(group, earlier);
     }
 
     private bool MayHaveKeysOf(string prefix, string group) =>

@@ -97,12 +97,12 @@ internal sealed record BackupDescription(string Cluster, string ClusterId, strin
 
     internal bool IsComplete => !Groups.Any(group => group.IsMissing);
 
-    /// <summary>
-    /// Greater for a later backup. The backup of a replaced replica has no group 0. Without one order of revisions, two backups may have
-    /// the same revision.
-    /// </summary>
+    /// <summary>The backup of a replaced replica has no group 0.</summary>
+    internal bool HasMain => Main is not { Index: 0 };
+
+    /// <summary>Greater for a later backup. Without one order of revisions, two backups may have the same revision.</summary>
     internal (bool HasMain, long Revision, long? Term, long? Index, bool IsComplete) Recency =>
-        (Main is not { Index: 0 }, Revision, Main?.Term, Main?.Index, IsComplete);
+        (HasMain, Revision, Main?.Term, Main?.Index, IsComplete);
 
     /// <summary>
     /// Whether an earlier release has built the backup from the changes of several groups, and so may understate any position. Only a built
@@ -116,6 +116,9 @@ internal sealed record BackupDescription(string Cluster, string ClusterId, strin
 
     /// <summary>Returns null if the backup does not list the space or part.</summary>
     internal BackupSpace? Find(string group) => Groups.FirstOrDefault(saved => saved.Prefix == group);
+
+    /// <summary>The revision at which the backup shows the group's keys.</summary>
+    internal long RevisionOf(string group) => Find(group)?.From?.Revision ?? Revision;
 
     /// <summary>Says which group had each key; null if the backup does not say.</summary>
     internal Layout? FindLayout() => Rules is null && Parts is null

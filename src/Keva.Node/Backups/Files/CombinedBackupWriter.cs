@@ -4,7 +4,8 @@ namespace Keva.Node.Backups.Files;
 
 /// <summary>What a <see cref="CombinedBackupWriter"/> has written.</summary>
 /// <param name="Keys">The number of users' keys.</param>
-internal sealed record CombinedBackup(BackupDescription Description, long Keys, long Bytes);
+/// <param name="Skipped">Names the inputs that have a later state of a group than the result.</param>
+internal sealed record CombinedBackup(BackupDescription Description, long Keys, long Bytes, IReadOnlyList<string> Skipped);
 
 /// <summary>Writes a <see cref="BackupCombination"/> as an ordinary backup. It holds one frame of each input.</summary>
 internal static class CombinedBackupWriter
@@ -38,7 +39,7 @@ internal static class CombinedBackupWriter
         }
 
         output.End();
-        return new CombinedBackup(description, output.Keys, output.Bytes);
+        return new CombinedBackup(description, output.Keys, output.Bytes, [.. combination.DescribeSkipped()]);
     }
 
     /// <summary>Returns the input with the lowest key; null when all inputs have been read and verified.</summary>

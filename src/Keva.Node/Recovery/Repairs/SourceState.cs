@@ -33,7 +33,7 @@ internal sealed record SourceState(uint Group, LogEntryModel Last, LogEntryModel
         return new SourceState(saved?.Group ?? 0, last, description.UpperBoundOf(group) ?? last)
         {
             Backup = backup,
-            Revision = saved?.From?.Revision ?? description.Revision,
+            Revision = description.RevisionOf(group),
             Name = backup.Name,
         };
     }

@@ -106,7 +106,8 @@ internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxByt
             return (whole, problem ?? DescribeOlderPartial(partials[0], whole.Description));
         }
 
-        return (await CombineAsync(sources, partials, target, cancellation), problem);
+        var (combined, skipped) = await CombineAsync(sources, partials, target, cancellation);
+        return (combined, problem ?? skipped);
     }
 
     /// <summary>Like <see cref="BuildAsync"/>. Returns the file, or closes it and fails.</summary>
@@ -240,7 +241,7 @@ internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxByt
     }
 
     /// <summary>Replaces the target's content with the partial backups. The groups that they lack come from the complete state.</summary>
-    private async Task<BuiltState> CombineAsync(
+    private async Task<(BuiltState State, string? Problem)> CombineAsync(
         List<(IBackupDisk Disk, ClusterFiles Files)> sources, List<PartialBackup> partials, Stream target, CancellationToken cancellation)
     {
         List<Stream> files = [];
@@ -266,7 +267,8 @@ internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxByt
 
             Empty(target);
             var combined = await CombinedBackupWriter.WriteAsync(readers, target, cancellation);
-            return new BuiltState(combined.Description, Fits(combined.Keys, combined.Bytes), whole?.Warnings ?? []);
+            var state = new BuiltState(combined.Description, Fits(combined.Keys, combined.Bytes), whole?.Warnings ?? []);
+            return (state, combined.Skipped is [var skipped, ..] ? skipped : null);
         }
         finally
         {

@@ -51,11 +51,45 @@ public sealed class BackupCombinationTests
     }
 
     [Fact]
-    public void A_partial_backup_fills_no_group_if_keys_have_moved_since()
+    public void A_partial_backup_fills_no_group_into_which_keys_have_moved_since_and_is_named()
     {
-        var earlier = Describe(10, missing: ["b/"], Spaces with { Number = 1 });
+        var whole = Describe(5, missing: []);
+        var beforeMove = Describe(10, missing: ["b/"], Layout.FromSpaces(["b/"]) with { Number = 1 });
 
-        Assert.Null(new BackupCombination([earlier, Describe(20, missing: ["a/"], Spaces with { Number = 2 })]).SourceOf("a/"));
+        var combination = new BackupCombination([whole, beforeMove, Describe(20, missing: ["a/"], Spaces with { Number = 2 })]);
+
+        Assert.Same(whole, combination.SourceOf("a/"));
+        Assert.Matches("revision 10 .*'a/'.* revision 20", Assert.Single(combination.DescribeSkipped()));
+    }
+
+    [Fact]
+    public void A_partial_backup_fills_a_group_if_only_other_keys_have_moved_since()
+    {
+        var earlier = Describe(10, missing: ["b/"], Layout.FromSpaces(["a/"]) with { Number = 1 });
+
+        var combination = new BackupCombination([Describe(5, missing: []), earlier, Describe(20, ["a/"], Spaces with { Number = 2 })]);
+
+        Assert.Same(earlier, combination.SourceOf("a/"));
+        Assert.Empty(combination.DescribeSkipped());
+    }
+
+    [Fact]
+    public void A_replaced_replica_fills_no_group_of_a_cluster_that_has_moved_keys()
+    {
+        var replica = Describe(10, missing: ["b/"]) with { Main = new LogEntryModel(0, 0) };
+
+        Assert.Same(replica, new BackupCombination([replica, Describe(20, missing: ["a/"])]).SourceOf("a/"));
+        Assert.Null(new BackupCombination([replica, Describe(20, missing: ["a/"], Spaces with { Number = 2 })]).SourceOf("a/"));
+    }
+
+    [Fact]
+    public void A_combined_backup_counts_for_each_group_with_the_revision_of_that_group()
+    {
+        var combined = new BackupCombination([Describe(10, missing: []), Describe(30, missing: ["a/"])]).Describe();
+        var between = Describe(20, missing: []);
+
+        Assert.Same(between, new BackupCombination([combined, between, Describe(40, missing: ["a/"])]).SourceOf("a/"));
+        Assert.Matches("revision 20 .*'a/'", Assert.Single(new BackupCombination([combined, between]).DescribeSkipped()));
     }
 
     [Fact]

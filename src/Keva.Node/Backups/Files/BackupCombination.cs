@@ -82,10 +82,10 @@ internal sealed class BackupCombination
 
     private BackupSpace Fill(BackupSpace missing, BackupDescription source)
     {
-        // The source may be from before the group's first entry, or of another cluster. Then it has no position in the group's log.
+        // The source may be from before the group's first entry, or of an unrelated cluster. Then it has no position to give.
         var saved = source.Find(missing.Prefix);
-        var isSameLog = saved is not null && (source.ClusterId == Newest.ClusterId || saved.Group == missing.Group);
-        return (isSameLog ? saved! : missing) with
+        var hasPosition = saved is not null && (source.ClusterId == Newest.ClusterId || saved.Group <= missing.Group);
+        return (hasPosition ? saved! : missing) with
         {
             IsMissing = false,
             Replicas = missing.Replicas,

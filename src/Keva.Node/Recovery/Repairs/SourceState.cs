@@ -24,13 +24,17 @@ internal sealed record SourceState(uint Group, LogEntryModel Last, LogEntryModel
     public static SourceState Of(string node, uint group, ReplicaModel replica) =>
         new(group, replica.Last, replica.Last) { Name = $"the replica on {node}" };
 
-    /// <summary>A backup that does not list the group is from before the group's first entry, or from after its keys have left.</summary>
+    /// <summary>
+    /// A backup that does not list the group is from before the group's first entry, or from after its keys have left. That backup has no
+    /// position in the group's log, and neither has a combination that has taken the group from it.
+    /// </summary>
     public static SourceState Of(BackupInventory backup, string group)
     {
         var description = backup.Description;
         var saved = description.Find(group);
         var last = (group == RaftGroup.MainName ? description.Main : saved?.Last) ?? NoEntry;
-        return new SourceState(saved?.Group ?? 0, last, description.UpperBoundOf(group) ?? last)
+        var number = saved is null or { From: not null, LastIndex: 0 } ? 0 : saved.Group;
+        return new SourceState(number, last, description.UpperBoundOf(group) ?? last)
         {
             Backup = backup,
             Revision = description.RevisionOf(group),
@@ -44,6 +48,11 @@ internal sealed record SourceState(uint Group, LogEntryModel Last, LogEntryModel
         if (Group != other.Group)
         {
             return Group > other.Group;
+        }
+
+        if (Backup is not null && other.Backup is not null && Last == NoEntry && other.Last == NoEntry)
+        {
+            return Revision >= other.Revision;
         }
 
         // Where the ranges of two backups overlap, their revisions decide.

@@ -108,6 +108,30 @@ public sealed class SourceChoiceTests
     }
 
     [Fact]
+    public void Of_two_states_from_before_a_part_existed_the_later_one_wins_even_against_a_combination()
+    {
+        var partial = Partial("n1", 200) with { IsOnNode = true };
+        var combined = partial with { Description = new BackupCombination([BeforePart(100), partial.Description]).Describe() };
+        var later = Whole("n2", 150) with { IsOnNode = true, Description = BeforePart(150) };
+
+        Assert.Equal("n2", new SourceChoice([combined, later]).ForGroup(Survivor, Part, replica: null, isDrained: false)?.Place);
+        AssertNames(RefusalOfNewCluster(combined, later), "the backups of n1", "the backups of n2");
+
+        static BackupDescription BeforePart(long revision) => Whole("", revision).Description with { Parts = null, UpperBounds = null };
+    }
+
+    [Fact]
+    public void A_group_from_a_former_cluster_keeps_its_position_while_a_new_group_waits_for_its_keys()
+    {
+        var partial = Partial("n1", 200);
+        var waiting = partial.Description with { Parts = [new(Part, 2, 0, 0, IsMissing: true)] };
+        var former = Whole("n1", 100).Description with { ClusterId = "former" };
+        var combined = partial with { Description = new BackupCombination([former, waiting]).Describe() };
+
+        Assert.Equal("n2", new SourceChoice([combined, Whole("n2", 150)]).ForGroup(Survivor, Part, replica: null, isDrained: false)?.Place);
+    }
+
+    [Fact]
     public void Nodes_give_up_a_part_that_no_backup_has_only_if_the_operator_names_the_source()
     {
         var partial = Partial("n1", 200) with { IsOnNode = true };

@@ -211,7 +211,7 @@ internal sealed class NodeLifecycle(NodeSettings settings, NodePorts ports) : IA
             Security = settings.Security,
             ReadDesiredState = ports.ReadDesiredState,
             SurveyBackups = wanted => storage.RunBlockingAsync(() => survey.RunAsync(wanted, stop), stop),
-            BuildBackup = lost => storage.RunBlockingAsync(() => survey.BuildIntoAsync(lost, directory.CreateScratchFile(), stop), stop),
+            BuildBackup = ids => storage.RunBlockingAsync(() => survey.BuildIntoAsync(ids, directory.CreateScratchFile(), stop), stop),
             Directory = directory,
             Restart = settings.Journal.Plugin == JournalKind.Keva ? ports.Restart : null,
         });

@@ -29,7 +29,7 @@ internal sealed record ReconcilerSetup(
     public required Func<IReadOnlyList<string>, Task<BackupFindings>> SurveyBackups { get; init; }
 
     /// <inheritdoc cref="RecoverySetup.BuildBackup"/>
-    public required Func<string, Task<Stream>> BuildBackup { get; init; }
+    public required Func<IReadOnlyList<string>, Task<Stream>> BuildBackup { get; init; }
 
     public required IRepairDirectory Directory { get; init; }
 

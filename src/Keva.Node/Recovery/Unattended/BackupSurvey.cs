@@ -29,9 +29,7 @@ internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxByt
     // The successor's files keep changing, and a build reads all keys.
     private Build? lastBuild;
 
-    /// <param name="wanted">
-    /// The newest state is built and checked for the first of these clusters that has a complete backup, or else any backup.
-    /// </param>
+    /// <param name="wanted">A cluster and its former clusters, the latest first. Their newest state is built and checked.</param>
     public async Task<BackupFindings> RunAsync(IReadOnlyList<string> wanted, CancellationToken cancellation)
     {
         List<SavedCluster> saved = [];
@@ -57,13 +55,13 @@ internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxByt
                 clusters.AddRange(catalog.Clusters);
             }
 
-            var lost = wanted.FirstOrDefault(id => clusters.Exists(cluster => cluster.Id == id && HasCompleteBackup(cluster)))
-                ?? wanted.FirstOrDefault(id => clusters.Exists(cluster => cluster.Id == id && cluster.Backups.Count > 0));
-            var namesOfLost = clusters.Where(cluster => cluster.Id == lost).SelectMany(NamesOf).ToHashSet(StringComparer.Ordinal);
+            var needed = FindNeededClusters(wanted, clusters);
+            var namesOfLost = clusters.Where(cluster => needed.Contains(cluster.Id)).SelectMany(NamesOf).ToHashSet(StringComparer.Ordinal);
             var filesOfLost = Array.FindAll(files, file => namesOfLost.Contains(file.Name));
             if (lastBuild is null || !lastBuild.Files.SequenceEqual(filesOfLost))
             {
-                lastBuild = await CheckBuildAsync(lost, filesOfLost, cancellation);
+                var (state, problem) = await BuildAsync(wanted, Stream.Null, cancellation);
+                lastBuild = new Build(filesOfLost, state, problem);
             }
 
             var findings = new BackupFindings(Latest(), lastBuild.State, unreadable ?? lastBuild.Problem);
@@ -80,19 +78,23 @@ internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxByt
     }
 
     /// <summary>
-    /// Writes a backup with the newest state of each Raft group that can be read. The state is null if there is no backup of the cluster.
+    /// Writes a backup with the newest state of each Raft group that can be read. The state is null if these clusters have no backup.
     /// The problem names a file that may have a later state.
     /// </summary>
+    /// <param name="wanted">A cluster and its former clusters, the latest first.</param>
     /// <exception cref="IOException">The files contradict each other, or the target cannot be written.</exception>
-    public async Task<(BuiltState? State, string? Problem)> BuildAsync(string cluster, Stream target, CancellationToken cancellation)
+    public async Task<(BuiltState? State, string? Problem)> BuildAsync(
+        IReadOnlyList<string> wanted, Stream target, CancellationToken cancellation)
     {
         List<(IBackupDisk Disk, ClusterFiles Files)> sources = [];
         foreach (var disk in disks)
         {
             var catalog = await BackupCatalog.ReadAsync(disk, cancellation);
-            sources.AddRange(catalog.Clusters.Where(files => files.Id == cluster).Select(files => (disk, files)));
+            sources.AddRange(catalog.Clusters.Select(files => (disk, files)));
         }
 
+        var needed = FindNeededClusters(wanted, sources.ConvertAll(source => source.Files));
+        sources.RemoveAll(source => !needed.Contains(source.Files.Id));
         var (whole, problem) = await BuildWholeAsync(sources, target, cancellation);
         var (partials, damage) = await FindPartialsAsync(sources, whole?.Description.Revision ?? -1, cancellation);
         problem ??= damage;
@@ -111,12 +113,12 @@ internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxByt
     }
 
     /// <summary>Like <see cref="BuildAsync"/>. Returns the file, or closes it and fails.</summary>
-    public async Task<Stream> BuildIntoAsync(string cluster, Stream file, CancellationToken cancellation)
+    public async Task<Stream> BuildIntoAsync(IReadOnlyList<string> wanted, Stream file, CancellationToken cancellation)
     {
         try
         {
-            var (state, _) = await BuildAsync(cluster, file, cancellation);
-            return state is not null ? file : throw new BackupException($"the backups of the cluster {cluster} are gone");
+            var (state, _) = await BuildAsync(wanted, file, cancellation);
+            return state is not null ? file : throw new BackupException($"the backups of the cluster {wanted[0]} are gone");
         }
         catch
         {
@@ -201,6 +203,25 @@ internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxByt
         return newest is null ? null : newest with { Problem = problem };
     }
 
+    /// <summary>
+    /// The wanted clusters, up to the first one with a complete backup. While a group has been down since a recovery, all new backups lack
+    /// that group, but they have the newest state of the other groups.
+    /// </summary>
+    private static HashSet<string> FindNeededClusters(IReadOnlyList<string> wanted, List<ClusterFiles> found)
+    {
+        var needed = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var id in wanted)
+        {
+            needed.Add(id);
+            if (found.Exists(files => files.Id == id && HasCompleteBackup(files)))
+            {
+                break;
+            }
+        }
+
+        return needed;
+    }
+
     private static bool HasCompleteBackup(ClusterFiles cluster) => cluster.Backups.Any(backup => backup.IsComplete);
 
     private static IEnumerable<string> NamesOf(ClusterFiles cluster) =>
@@ -275,18 +296,6 @@ internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxByt
             readers.ForEach(reader => reader.Dispose());
             files.ForEach(file => file.Dispose());
         }
-    }
-
-    /// <summary>Builds the cluster's newest state without storing it.</summary>
-    private async Task<Build> CheckBuildAsync(string? cluster, (string, long)[] files, CancellationToken cancellation)
-    {
-        if (cluster is null)
-        {
-            return new Build(files, State: null, Problem: null);
-        }
-
-        var (state, problem) = await BuildAsync(cluster, Stream.Null, cancellation);
-        return new Build(files, state, problem);
     }
 
     private sealed record Build((string, long)[] Files, BuiltState? State, string? Problem);

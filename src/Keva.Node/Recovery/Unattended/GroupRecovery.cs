@@ -48,7 +48,8 @@ internal sealed class GroupRecovery(RecoverySetup setup, InventoryTaker taker, I
     {
         // If a group has been down since a repair, only the backups from before that repair have its keys.
         var former = await FormerClusters.ReadAsync(setup.Main);
-        var findings = await setup.SurveyBackups([View.ClusterId!, .. Enumerable.Reverse(former)]);
+        string[] clusters = [View.ClusterId!, .. Enumerable.Reverse(former)];
+        var findings = await setup.SurveyBackups(clusters);
         await exchange.ShareAsync(await taker.TakeAsync(desired, findings), isObsolete: static () => false);
 
         // A survivor that joins later cannot give its replica to a replaced group. A blank node can only show that it has yet to join,
@@ -72,7 +73,7 @@ internal sealed class GroupRecovery(RecoverySetup setup, InventoryTaker taker, I
                 return obstacle;
             }
 
-            var refusal = await FollowAsync(plan, leads);
+            var refusal = await FollowAsync(plan, clusters, leads);
             return refusal ?? DescribeRest(plan);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
@@ -154,9 +155,10 @@ internal sealed class GroupRecovery(RecoverySetup setup, InventoryTaker taker, I
     }
 
     /// <summary>Returns the last refusal; null if there was none.</summary>
-    private async Task<Finding?> FollowAsync(RepairPlan plan, bool leads)
+    /// <param name="clusters">The clusters whose backups this node has surveyed.</param>
+    private async Task<Finding?> FollowAsync(RepairPlan plan, string[] clusters, bool leads)
     {
-        using var executor = new RepairExecutor(RepairMode.Unattended, name => setup.BuildBackup(name.ClusterId), setup.NewId, setup.Clock);
+        using var executor = new RepairExecutor(RepairMode.Unattended, _ => setup.BuildBackup(clusters), setup.NewId, setup.Clock);
         Finding? obstacle = null;
         foreach (var step in OwnStepsOf(plan, leads))
         {

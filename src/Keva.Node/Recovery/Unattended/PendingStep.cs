@@ -79,7 +79,7 @@ internal sealed class PendingStep(
         var file = directory.CreateScratchFile();
         try
         {
-            (restored, _) = await backups.BuildAsync(name.ClusterId, file, CancellationToken.None);
+            (restored, _) = await backups.BuildAsync([name.ClusterId], file, CancellationToken.None);
             return restored is not null ? file : throw new BackupException($"the backups of the cluster {name.ClusterId} are gone");
         }
         catch

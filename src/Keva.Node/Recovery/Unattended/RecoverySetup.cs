@@ -31,8 +31,8 @@ internal sealed record RecoverySetup(ClusterViewHolder Views, IReadOnlyActorRegi
     /// <inheritdoc cref="BackupSurvey.RunAsync"/>
     public required Func<IReadOnlyList<string>, Task<BackupFindings>> SurveyBackups { get; init; }
 
-    /// <summary>Builds the newest state of a cluster in the node's backups. The result vanishes when it is closed.</summary>
-    public required Func<string, Task<Stream>> BuildBackup { get; init; }
+    /// <summary>Builds the state that <see cref="SurveyBackups"/> offers for the clusters. The result vanishes when it is closed.</summary>
+    public required Func<IReadOnlyList<string>, Task<Stream>> BuildBackup { get; init; }
 
     /// <summary>Returns a random number other than zero.</summary>
     public required Func<ulong> NewId { get; init; }

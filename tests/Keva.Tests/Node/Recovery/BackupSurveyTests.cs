@@ -14,6 +14,8 @@ namespace Keva.Tests.Node.Recovery;
 /// <summary>The cluster has two spaces. Each group has one key, whose revision is that of its backup.</summary>
 public sealed class BackupSurveyTests : IDisposable
 {
+    private const string First = "00000000000000aa";
+    private const string Second = "00000000000000bb";
     private const string Present = "00000000000000cc";
 
     private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("keva-survey-");
@@ -33,7 +35,45 @@ public sealed class BackupSurveyTests : IDisposable
         var findings = await survey.RunAsync([Present], default);
 
         Assert.Matches("revision 20 .*'a/'.* revision 30", findings.Problem);
-        Assert.Equal(["a/k=10", "b/k=30", "k=30"], await RestoreAsync(findings));
+        Assert.Equal(["a/k=10", "b/k=30", "k=30"], await RestoreAsync(Present));
+    }
+
+    [Fact]
+    public async Task While_a_group_is_down_since_a_recovery_only_that_group_comes_from_the_former_cluster()
+    {
+        Save(First, 10, missing: []);
+        Assert.Equal(First, (await survey.RunAsync([Present, First], default)).Newest!.Description.ClusterId);
+        Save(Present, 20, missing: ["a/"]);
+        Save(Present, 30, missing: ["a/", "b/"]);
+
+        var findings = await survey.RunAsync([Present, First], default);
+
+        Assert.Null(findings.Problem);
+        Assert.Equal([10, 20], findings.Newest!.Description.Groups.Select(group => group.LastIndex));
+        Assert.Equal(["a/k=10", "b/k=20", "k=30"], await RestoreAsync(Present, First));
+    }
+
+    [Fact]
+    public async Task The_partial_backups_of_all_former_clusters_count()
+    {
+        Save(First, 10, missing: []);
+        Save(First, 15, missing: ["b/"]);
+        Save(Second, 20, missing: ["a/"]);
+        Save(Present, 30, missing: ["a/", "b/"]);
+
+        Assert.Equal(["a/k=15", "b/k=20", "k=30"], await RestoreAsync(Present, Second, First));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Another_cluster_gives_no_keys_if_it_is_unrelated_or_a_complete_backup_follows_it(bool isFormer)
+    {
+        Save(First, 50, missing: []);
+        Save(Present, 10, missing: isFormer ? [] : ["b/"]);
+        Save(Present, 20, missing: ["a/"]);
+
+        Assert.Equal(["a/k=10", "b/k=20", "k=20"], await RestoreAsync(isFormer ? [Present, First] : [Present]));
     }
 
     private void Save(string cluster, long revision, string[] missing, Layout? layout = null)
@@ -54,10 +94,9 @@ public sealed class BackupSurveyTests : IDisposable
             missing.Contains(prefix) ? new(prefix, number, 0, 0, IsMissing: true) : new(prefix, number, 1, revision, IsMissing: false);
     }
 
-    /// <summary>Builds the state that the survey has offered, as a recovery does.</summary>
-    private async Task<List<string>> RestoreAsync(BackupFindings findings)
+    private async Task<List<string>> RestoreAsync(params string[] wanted)
     {
-        await using var file = await survey.BuildIntoAsync(findings.Newest!.Description.ClusterId, new MemoryStream(), default);
+        await using var file = await survey.BuildIntoAsync(wanted, new MemoryStream(), default);
         file.Position = 0;
         using var reader = new BackupReader(file, "result");
         await reader.BeginAsync(default);

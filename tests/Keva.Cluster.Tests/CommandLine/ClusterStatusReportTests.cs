@@ -261,16 +261,20 @@ public sealed class ClusterStatusReportTests
         Assert.Matches($"(?m)^member .* release$(.|\n)*^host3 .* {version[..5]}$", new ClusterStatusText(report).ToText());
     }
 
-    [Fact]
-    public void Status_does_not_blame_the_network_if_most_voters_are_too_old_to_elect_a_leader()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Status_does_not_blame_the_network_if_most_voters_are_too_old_to_elect_a_leader(int asked)
     {
-        var seen = ModelOf(leader: null, "host1");
-        var old = ((string[])["host2", "host3"]).Select(name => Answer(name, WithVersion(ModelOf(leader: null, name), "1.2.0")));
+        ClusterModel[] views = [ModelOf(leader: null, "host1"), Old("host2"), Old("host3")];
 
-        var report = ReportOf(seen, old.Prepend(Answer("host1", seen)));
+        var report = ReportOf(views[asked], views.Select(view => Answer(view.Node!, view)));
 
         Assert.Equal(2, report.Advice.Count());
         Assert.All(report.Advice, text => Assert.Contains("too old", text, StringComparison.Ordinal));
+
+        static ClusterModel Old(string name) =>
+            WithVersion(ModelOf(leader: null, name), "1.2.0") with { CommandVersion = CommandVersions.Floor - 1 };
     }
 
     [Theory]

@@ -102,7 +102,9 @@ internal sealed class ClusterStatusReport
         })];
         Warnings = [.. answers.SelectMany(answer => answer.Warnings.Select(warning =>
             new NodeWarning(answer.Name, warning.Code, warning.Since, warning.Text, warning.Hint, warning.Detours)))];
-        tooOld = [.. Members.Where(IsTooOld)];
+
+        // A node that is too old has never read the entry that raised the version.
+        tooOld = views.Max(view => view.CommandVersion) >= CommandVersions.Floor ? [.. Members.Where(IsTooOld)] : [];
         advice = new HealthAdvice(Overall) { TooOld = [.. tooOld.Select(member => member.Name)] };
     }
 
@@ -246,7 +248,7 @@ internal sealed class ClusterStatusReport
             }
 
             // A node that knows no committed configuration yet reports the first version.
-            if (basis.CommandVersion is > CommandVersions.First and < CommandVersions.Floor && !CanUpgrade)
+            if (basis.CommandVersion is > CommandVersions.First and < CommandVersions.Floor && !CanUpgrade && tooOld is [])
             {
                 yield return $"nodes of this release serve only at command version {CommandVersions.Floor}: take a backup, and run "
                     + "keva cluster upgrade at a node of 1.3.0; if a member is dead, restart all nodes with this release instead";
@@ -313,7 +315,7 @@ internal sealed class ClusterStatusReport
     {
         var isCutOff = Leader is null || Health.Members.Any(one => one.Name == member.Name && one.Standing == MemberStanding.Silent);
         var isOld = Version.TryParse(member.Release, out var release) && release < FloorRelease;
-        return member.Answers && isCutOff && isOld && basis.CommandVersion >= CommandVersions.Floor;
+        return member.Answers && isCutOff && isOld;
     }
 
     private MemberStatusLine LineOf(ClusterMemberModel member, MemberAnswer? answer)

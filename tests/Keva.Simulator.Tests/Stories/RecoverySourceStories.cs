@@ -2,6 +2,7 @@ using Keva.Node.Backups.Schedule;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
+using Keva.Node.Membership.Stops;
 using Keva.Node.Recovery.Repairs;
 using Keva.Node.Security;
 using Keva.Raft.Messages;
@@ -195,7 +196,9 @@ public sealed class RecoverySourceStories
         set.First.Spread("k/", 8);
         set.First.WaitForWholeSpaces();
         StartBackups(set);
-        set.Cluster.Wait(TimeSpan.FromSeconds(30));
+
+        // A new cluster is idle only once its number of members no longer counts as recent, because that mark is a key that expires.
+        set.Cluster.Wait(DesiredMembers.FileDelay);
         Write(set, "1");
         set.Cluster.Wait(TimeSpan.FromSeconds(10));
         var before = set.Pods[0].Volumes.Backups.UsedBytes;

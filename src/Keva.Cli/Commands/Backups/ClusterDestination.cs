@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using Keva.Cli.Commands.ImportExport;
 using Keva.Cli.Connection;
 using Keva.Cli.Printing;
@@ -30,8 +31,7 @@ internal abstract class ClusterDestination(NodeConnection connection, RestoreFor
 
     protected Task<NodeAnswer> UploadAsync(OpenBackup backup, string route, CancellationToken cancellation)
     {
-        backup.File.Position = 0;
-        var request = new NodeRequest("restore", HttpMethod.Put, route) { Upload = () => new StreamContent(backup.File) };
+        var request = new NodeRequest("restore", HttpMethod.Put, route) { Upload = () => new BackupContent(backup.File) };
         return Progress.ShowAsync("sending the backup", () => AskAsync(request with { Wait = UploadTimeout }, cancellation));
     }
 
@@ -83,4 +83,23 @@ internal abstract class ClusterDestination(NodeConnection connection, RestoreFor
 
     private Task<NodeAnswer> AskAsync(NodeRequest request, CancellationToken cancellation) =>
         connection.Requester.AskAsync(request, cancellation).AsTask();
+
+    /// <summary>Unlike <see cref="StreamContent"/>, leaves the file open. A repair sends one file for several groups.</summary>
+    private sealed class BackupContent(Stream file) : HttpContent
+    {
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+            SerializeToStreamAsync(stream, context, CancellationToken.None);
+
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
+        {
+            file.Position = 0;
+            return file.CopyToAsync(stream, cancellationToken);
+        }
+
+        protected override bool TryComputeLength(out long length)
+        {
+            length = file.Length;
+            return true;
+        }
+    }
 }

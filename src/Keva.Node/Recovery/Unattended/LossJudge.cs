@@ -179,7 +179,7 @@ internal sealed class LossJudge(DesiredState desired, IReadOnlyList<string> expe
 
         if (NamesWith(node => IsExpected(node) && !node.IsComplete) is { } unknown)
         {
-            return LossVerdict.Wait(
+            return ChooseDataOfSource() ?? LossVerdict.Wait(
                 desired, $"the replicas of {unknown} are not known yet. If that lasts, use {RecoveryAdvice.ManualRepair}");
         }
 
@@ -207,6 +207,18 @@ internal sealed class LossJudge(DesiredState desired, IReadOnlyList<string> expe
         return choice.Best is { } best
             ? LossVerdict.Wait(desired, RecoveryAdvice.ToSkipDamage(damaged, best))
             : new LossVerdict($"{choice.Reason}. Some backups on {damaged} cannot be used; the log there says why");
+    }
+
+    /// <summary>A source that continues from its own data needs nothing from the other nodes. Returns null in any other case.</summary>
+    private LossVerdict? ChooseDataOfSource()
+    {
+        if (nodes.FirstOrDefault(node => node.Name == desired.Source && IsExpected(node)) is not { IsComplete: true } source)
+        {
+            return null;
+        }
+
+        var choice = new SuccessorChoice(desired, [source]).Choose();
+        return choice.Step is RepairStep.Recover ? choice : null;
     }
 
     private bool IsExpected(NodeInventory node) => expected.Contains(node.Name, StringComparer.Ordinal);

@@ -80,6 +80,20 @@ public sealed class LossJudgeTests
     }
 
     [Fact]
+    public void A_source_waits_for_the_replicas_of_other_nodes_only_if_it_has_no_data_of_its_own()
+    {
+        var order = Order with { Source = "n1" };
+        var unknown = Empty with { IsComplete = false };
+
+        Assert.IsType<RepairStep.Recover>(StepOf(Survivor(1, 9), unknown, Empty));
+        Assert.Null(StepOf(Survivor(1, 9) with { IsComplete = false }, Empty, Empty));
+        Assert.Null(StepOf(Saver, unknown, Empty));
+
+        RepairStep? StepOf(params NodeInventory[] nodes) =>
+            new LossJudge(order, Three, Name(nodes.Select(node => node with { Desired = order }))).Judge().Step;
+    }
+
+    [Fact]
     public void A_recovery_is_advised_only_after_all_founders_have_reported()
     {
         var nodes = Name([Saver]);

@@ -37,7 +37,7 @@ internal sealed record StepFile(string Action, string Cluster, GroupTable? Table
             throw Refuse(exception.Message);
         }
 
-        if (file is not { Cluster: { Length: 16 } and not "0000000000000000" } || !file.Cluster.All(char.IsAsciiHexDigit))
+        if (file is not { Cluster.Length: 16 } || !file.Cluster.All(char.IsAsciiHexDigit))
         {
             throw Refuse("it names no cluster");
         }
@@ -50,7 +50,7 @@ internal sealed record StepFile(string Action, string Cluster, GroupTable? Table
                 new RepairStep.RestoreMain(node, file.Cluster, backups) { Table = table },
             "Restore" => new RepairStep.RestoreAll(node, file.Cluster, backups),
             "StartEmpty" => new RepairStep.RestoreAll(node, file.Cluster, Backup: null),
-            "Join" => new RepairStep.Adopt(node, file.Cluster),
+            "Join" when file.Cluster is not "0000000000000000" => new RepairStep.Adopt(node, file.Cluster),
             "SetAside" => new RepairStep.SetAside(node, file.Cluster),
             _ => throw Refuse($"its step '{file.Action}' is unknown or incomplete"),
         };

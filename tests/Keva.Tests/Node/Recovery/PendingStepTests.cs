@@ -2,6 +2,7 @@ using System.Text;
 using Keva.Journal.Directories;
 using Keva.Node.Backups.Files;
 using Keva.Node.Backups.Transfer;
+using Keva.Node.Configuration;
 using Keva.Node.Contracts;
 using Keva.Node.Group.Checkpoints;
 using Keva.Node.Hosting;
@@ -73,6 +74,17 @@ public sealed class PendingStepTests : IDisposable
         }
 
         Assert.Equal(OwnKeys, await CountFormerKeysAsync());
+    }
+
+    [Fact]
+    public async Task A_node_starts_empty_after_any_id_that_the_desired_state_accepts()
+    {
+        var desired = DesiredState.Parse("desired.toml", "abandon = '0000000000000000'"u8);
+        var step = new RepairStep.RestoreAll(NodeDirectory.Own("host1"), desired.Lost!, Backup: null);
+
+        await FinishAsync(Encoding.UTF8.GetString(StepFile.Encode(step)));
+
+        Assert.True(SuccessorId.Follows(new ClusterId(WorkingDirectory.PeekIdentity(Work)!.Cluster).ToString(), desired.Lost!));
     }
 
     [Theory]

@@ -444,6 +444,26 @@ public sealed class UnattendedRecoveryStories
         },
         hasDesiredState: false);
 
+    [Fact]
+    public void A_mistaken_repair_by_hand_takes_no_node_from_a_cluster_that_still_has_its_majority() => StatefulSet.Run(3, set =>
+    {
+        set.First.SetWhenServed("a", "old");
+        var (restarted, mistaken) = (set.Pods[1], set.Pods[2]);
+        set.Cluster.Simulated.ChecksRules = false;
+        mistaken.IsWanted = false;
+        mistaken.Node.Crash();
+        mistaken.Node.Recover();
+        mistaken.IsWanted = true;
+        set.First.SetWhenServed("a", "new");
+
+        restarted.IsWanted = false;
+        restarted.Node.Crash();
+        set.Cluster.Wait(TimeSpan.FromSeconds(60));
+        restarted.IsWanted = true;
+
+        Assert.Equal("new", set.First.GetWhenServed("a"));
+    });
+
     private static void Save(Pod pod, string value)
     {
         pod.Node.SetWhenServed("a", value);

@@ -43,6 +43,10 @@ internal static class SuccessorId
 
     public static bool Follows(string? cluster, string lost) => KindOf(cluster, lost) is not null;
 
+    /// <summary>Whether an order has replaced the lost cluster. All nodes had then agreed that this cluster has no majority.</summary>
+    public static bool FollowsByOrder(string? cluster, string lost) =>
+        KindOf(cluster, lost) is SuccessorKind.Restored or SuccessorKind.Repaired;
+
     // The ids of existing clusters depend on these words.
     private static uint MarkOf(string lost, SuccessorKind kind)
     {

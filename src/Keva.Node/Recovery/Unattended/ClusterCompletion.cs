@@ -105,8 +105,7 @@ internal sealed class ClusterCompletion(RecoverySetup setup, GroupRecovery group
     private async Task<RecoveryOrder?> FindFoundingOrderAsync(string cluster, DesiredState desired)
     {
         string?[] candidates = [desired.Lost, .. await FormerClusters.ReadAsync(main)];
-        var lost = candidates.OfType<string>()
-            .FirstOrDefault(id => SuccessorId.KindOf(cluster, id) is SuccessorKind.Repaired or SuccessorKind.Restored);
+        var lost = candidates.OfType<string>().FirstOrDefault(id => SuccessorId.FollowsByOrder(cluster, id));
         if (lost is null)
         {
             return null;

@@ -51,8 +51,9 @@ internal sealed class LossWatch(RecoverySetup setup, InventoryTaker taker, Inven
             return null;
         }
 
-        // Only an operator's order or command makes such an id. The order may be gone, if this node was stopped for long.
-        if (Array.FindAll(others, id => SuccessorId.Follows(id, own)) is [var successor])
+        // The order may be gone, if this node was stopped for long. A command does not count here, because it has asked no other node:
+        // this node's cluster may still have its majority, and newer writes.
+        if (Array.FindAll(others, id => SuccessorId.FollowsByOrder(id, own)) is [var successor])
         {
             var continuesLogs = SuccessorId.KindOf(successor, own) != SuccessorKind.Restored;
             var mayJoin = views.IsBlank || (continuesLogs && view.Quarantine is null);
@@ -65,8 +66,8 @@ internal sealed class LossWatch(RecoverySetup setup, InventoryTaker taker, Inven
         }
 
         // The nodes of this cluster's predecessor will follow this node.
-        var isPredecessor = SuccessorId.Follows(own, only);
-        if (desired.Abandons(own) && (!isPredecessor || only == desired.Lost))
+        var awaitsPredecessor = SuccessorId.FollowsByOrder(own, only);
+        if (desired.Abandons(own) && (!awaitsPredecessor || only == desired.Lost))
         {
             if (views.IsBlank)
             {
@@ -77,7 +78,7 @@ internal sealed class LossWatch(RecoverySetup setup, InventoryTaker taker, Inven
         }
 
         // A replacement has met the survivor before a repair, and now nobody is left who could admit it.
-        var isFormer = isPredecessor || only == desired.Lost;
+        var isFormer = SuccessorId.Follows(own, only) || only == desired.Lost;
         if (!views.IsBlank || isFormer)
         {
             return null;
@@ -135,8 +136,8 @@ internal sealed class LossWatch(RecoverySetup setup, InventoryTaker taker, Inven
             return null;
         }
 
-        // Nodes follow a direct successor by themselves.
-        if (SuccessorId.Follows(other, own) || SuccessorId.Follows(own, other))
+        // Nodes follow the direct successor of an order by themselves.
+        if (SuccessorId.FollowsByOrder(other, own) || SuccessorId.Follows(own, other))
         {
             return null;
         }

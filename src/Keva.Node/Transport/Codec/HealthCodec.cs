@@ -95,6 +95,8 @@ internal static class HealthCodec
         checks.Require(
             wire.Standings.All(standing => standing <= (byte)MemberStanding.LagsBehind),
             "a member has a standing that this version does not know");
+        var stopping = wire.StoppingMembers.ToHashSet();
+        checks.Require(wire.StoppingMembers.SequenceEqual(wire.Members.Where(stopping.Contains)), "its lists of members do not match");
         checks.Require(wire.BrokenLinks.Count % 2 == 0, "a link has one end");
         checks.Require(wire.LogTime is >= 0 and <= MaxTimestamp, "no clock shows its time");
         checks.Require(
@@ -107,7 +109,6 @@ internal static class HealthCodec
             return null;
         }
 
-        var stopping = wire.StoppingMembers.ToHashSet();
         var members = wire.Members.Select(
             (id, i) => new MemberReport(new NodeId(id), (VotingPart)wire.Parts[i], (MemberStanding)wire.Standings[i])
             {

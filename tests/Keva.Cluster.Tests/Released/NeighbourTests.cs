@@ -60,6 +60,9 @@ public sealed class NeighbourTests(ITestOutputHelper output)
                 $"{leader.Name} waits for {stopping.Name}");
             await ChangeProgramAsync(stopping, stopping.Program);
         }
+
+        // The third node has heard of both stops, and must have understood every message.
+        Assert.DoesNotContain("malformed", cluster.Nodes[2].Log, StringComparison.Ordinal);
     }
 
     [FactIfCommit(Releases.Neighbour)]

@@ -173,5 +173,14 @@ internal sealed class StatusPublisher
         Health.Check(measurements, Send);
     }
 
-    private void Send(NodeId to, RaftMessage message) => ports.Send(to, setup.Group, message);
+    private void Send(NodeId to, RaftMessage message)
+    {
+        // A node drops a message with a field that it does not know.
+        if (message is HealthReport report && connected.GetValueOrDefault(to)?.Abilities.HasFlag(NodeAbilities.DecidesStops) != true)
+        {
+            message = report with { Members = [.. report.Members.Select(member => member with { IsStopping = false })] };
+        }
+
+        ports.Send(to, setup.Group, message);
+    }
 }

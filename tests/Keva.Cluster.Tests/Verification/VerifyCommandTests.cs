@@ -252,7 +252,9 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         await using var joiner = new TamperingProxy(cluster.Nodes[0], async (request, forward) =>
         {
             Interlocked.Increment(ref request.Path == "/v1/cluster" ? ref questions : ref requests);
-            return request.Path == "/v1/cluster" ? Edited(await forward(), view => view["ready"] = isReady) : await forward();
+            return request.Path == "/v1/cluster"
+                ? Edited(await forward(), view => (view["node"], view["ready"]) = ("host2", isReady))
+                : await forward();
         });
         var member = new { id = "2", name = "host2", role = "learner", status = "joining", http_address = new Uri(joiner.Url).Authority };
         await using var first = new TamperingProxy(cluster.Nodes[0], async (request, forward) => isListed && request.Path == "/v1/cluster"

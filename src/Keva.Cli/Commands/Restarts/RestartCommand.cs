@@ -17,7 +17,7 @@ internal static class RestartCommand
 
         Example:
           keva restart < admin.token
-          keva restart keva-1.3.0-linux-x64.tar.gz < admin.token
+          keva restart keva-2.0.0-linux-x64.tar.gz < admin.token
         """;
 
     public static Command Create()

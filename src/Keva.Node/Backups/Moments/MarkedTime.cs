@@ -35,6 +35,10 @@ internal static class MarkedTime
         }
     }
 
+    /// <summary>The lowest of these revisions, and the highest one. If the revisions jump, a range has far too many to list.</summary>
+    public static IEnumerable<long> SampleOf(DateTimeOffset time, long after, long upTo, int lowest) =>
+        RevisionsOf(time, after, upTo).Take(1).Union(RevisionsOf(time, after, Math.Min(upTo, after + ((long)lowest * Marks))));
+
     private static long MarkIn(DateTimeOffset time) => time.UtcTicks % TimeSpan.TicksPerMillisecond;
 
     private static long MarkOf(long revision)

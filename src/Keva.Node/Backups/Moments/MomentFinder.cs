@@ -286,10 +286,7 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
             return null;
         }
 
-        var revisions = NarrowMarked(
-            [.. found.SelectMany(one => one.Revisions).Distinct().Order()],
-            [.. found.Select(one => one.Start).OrderBy(start => start.Moment.Revision)],
-            time);
+        var revisions = NarrowMarked(found, time);
         if (revisions is not [var revision])
         {
             throw Choice($"{target} fits several revisions", revisions);
@@ -302,9 +299,12 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
     /// In a moment with thousands of revisions, several have the mark. That is usual with spread keys, whose revisions follow the clock.
     /// But a history prints only revisions that have changed a key.
     /// </summary>
-    /// <param name="revisions">In order.</param>
-    private List<long> NarrowMarked(List<long> revisions, StoredBackup[] starts, DateTimeOffset time)
+    private List<long> NarrowMarked(List<MarkedRevisions> found, DateTimeOffset time)
     {
+        StoredBackup[] starts = [.. found.Select(one => one.Start).OrderBy(start => start.Moment.Revision)];
+        List<long> revisions = [.. found.SelectMany(one => MarkedTime.SampleOf(time, one.After, one.UpTo, MaxOffers)).Distinct().Order()];
+        Predicate<long> fits =
+            revision => MarkedTime.Names(time, revision) && found.Exists(one => one.After < revision && revision <= one.UpTo);
         if (revisions.Count > 1 && UndoneKeys is { } keys)
         {
             var own = FindChanges(keys);
@@ -318,7 +318,17 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
         List<long> FindChanges(UndoneKeys of) => new CloseChanges(disk, cluster, of, onFrame) { CountsExpiries = true }
             .FindRevisions(starts, time, after: revisions[0] - 1, upTo: revisions[^1]);
 
-        List<long> Among(List<long> changes) => revisions.Intersect(changes).ToList() is [_, ..] some ? some : revisions;
+        List<long> Among(List<long> changes)
+        {
+            var fitting = changes.FindAll(fits);
+            if (fitting.Count == 0)
+            {
+                return revisions;
+            }
+
+            fits = fitting.ToHashSet().Contains;
+            return fitting;
+        }
     }
 
     /// <param name="revisions">In order.</param>

@@ -80,9 +80,9 @@ internal sealed class SavedChain(IBackupDisk disk, ClusterFiles cluster, StoredB
             var before = start.Moment.Revision - 1;
             foreach (var state in Read(start))
             {
-                if (state.Moment.Time == saved && MarkedTime.RevisionsOf(time, before, state.Moment.Revision).ToArray() is [_, ..] named)
+                if (state.Moment.Time == saved && MarkedTime.RevisionsOf(time, before, state.Moment.Revision).Any())
                 {
-                    yield return new MarkedRevisions(start, named);
+                    yield return new MarkedRevisions(start, before, state.Moment.Revision);
 
                     // If the backup lies within the moment, the moment's earlier revisions follow the backup before it.
                     if (before > start.Moment.Revision)
@@ -154,6 +154,6 @@ internal sealed class SavedChain(IBackupDisk disk, ClusterFiles cluster, StoredB
     }
 }
 
-/// <summary>The revisions that a <see cref="MarkedTime"/> names in one chain.</summary>
+/// <summary>The range of one chain in which a <see cref="MarkedTime"/> names revisions.</summary>
 /// <param name="Start">The backup that these revisions follow.</param>
-internal sealed record MarkedRevisions(StoredBackup Start, long[] Revisions);
+internal sealed record MarkedRevisions(StoredBackup Start, long After, long UpTo);

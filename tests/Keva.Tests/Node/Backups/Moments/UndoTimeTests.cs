@@ -201,6 +201,15 @@ public sealed class UndoTimeTests : IDisposable
     }
 
     [Fact]
+    public void A_jump_of_the_revisions_within_a_moment_gives_only_a_few_candidates()
+    {
+        const long Jumped = 1_800_000_000_000_007;
+        var time = MarkedTime.Of(DateTimeOffset.UnixEpoch, Jumped);
+
+        Assert.Equal([7, 9007, Jumped], MarkedTime.SampleOf(time, after: 0, upTo: Jumped + 1, lowest: 2).Order());
+    }
+
+    [Fact]
     public void A_time_that_has_lost_digits_names_no_revision()
     {
         for (var revision = 0L; revision < 20_000; revision++)

@@ -3,6 +3,8 @@ using Keva.Tests.Queues;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Keva.Tests.Extensions;
 
@@ -57,8 +59,36 @@ public sealed class WebApplicationFactoryTests(InProcessNode shared) : IClassFix
     private async Task<string> GreetAsync(Action<IWebHostBuilder> configure)
     {
         await shared.Node.Client.SetAsync("app/Greeting", "Hello.");
-        await using var factory = new WebApplicationFactory<Greeter.Program>();
+        await using var factory = new WatchingFactory();
         using var http = factory.WithWebHostBuilder(web => configure(web.UseContentRoot(AppContext.BaseDirectory))).CreateClient();
         return await http.GetStringAsync("/");
+    }
+
+    /// <summary>
+    /// Holds the application's start until the factory watches it. The application runs on its own thread. If it failed any sooner, the
+    /// factory would report the disposed services instead of the cause.
+    /// </summary>
+    private sealed class WatchingFactory : WebApplicationFactory<Greeter.Program>
+    {
+        protected override IHost CreateHost(IHostBuilder builder)
+        {
+            var lifetime = new HeldLifetime();
+            var host = builder.ConfigureServices(services => services.AddSingleton<IHostLifetime>(lifetime)).Build();
+            var started = host.StartAsync();
+            lifetime.Release();
+            started.GetAwaiter().GetResult();
+            return host;
+        }
+    }
+
+    private sealed class HeldLifetime : IHostLifetime
+    {
+        private readonly TaskCompletionSource released = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public void Release() => released.SetResult();
+
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => released.Task.WaitAsync(cancellationToken);
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

@@ -303,32 +303,34 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
     {
         StoredBackup[] starts = [.. found.Select(one => one.Start).OrderBy(start => start.Moment.Revision)];
         List<long> revisions = [.. found.SelectMany(one => MarkedTime.SampleOf(time, one.After, one.UpTo, MaxOffers)).Distinct().Order()];
-        Predicate<long> fits =
-            revision => MarkedTime.Names(time, revision) && found.Exists(one => one.After < revision && revision <= one.UpTo);
-        if (revisions.Count > 1 && UndoneKeys is { } keys)
+        if (revisions.Count <= 1)
+        {
+            return revisions;
+        }
+
+        if (UndoneKeys is { } keys)
         {
             var own = FindChanges(keys);
 
             // If the keys did not change in between, all these revisions give the same undo.
-            revisions = own.Exists(change => change >= revisions[0]) ? Among(own) : [revisions[0]];
+            if (!own.Exists(change => change >= revisions[0]))
+            {
+                return [revisions[0]];
+            }
+
+            if (own.FindAll(Fits) is [_, ..] ownFitting)
+            {
+                return ownFitting;
+            }
         }
 
-        return revisions.Count > 1 ? Among(FindChanges(new UndoneKeys([], IsOneKey: false))) : revisions;
+        var fitting = FindChanges(new UndoneKeys([], IsOneKey: false)).FindAll(Fits);
+        return fitting.Count > 0 ? fitting : revisions;
 
         List<long> FindChanges(UndoneKeys of) => new CloseChanges(disk, cluster, of, onFrame) { CountsExpiries = true }
             .FindRevisions(starts, time, after: revisions[0] - 1, upTo: revisions[^1]);
 
-        List<long> Among(List<long> changes)
-        {
-            var fitting = changes.FindAll(fits);
-            if (fitting.Count == 0)
-            {
-                return revisions;
-            }
-
-            fits = fitting.ToHashSet().Contains;
-            return fitting;
-        }
+        bool Fits(long revision) => MarkedTime.Names(time, revision) && found.Exists(one => one.After < revision && revision <= one.UpTo);
     }
 
     /// <param name="revisions">In order.</param>

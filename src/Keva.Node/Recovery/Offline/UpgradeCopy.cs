@@ -50,16 +50,16 @@ internal sealed class UpgradeCopy(WorkingDirectory directory)
             return;
         }
 
-        var hasLogged = false;
-        while (!TryKeep(position, cancellation, out var needed, out var free))
+        var shortage = Keep(position, cancellation);
+        if (shortage is not null)
         {
-            if (!hasLogged)
-            {
-                NodeLog.UpgradeCopyLacksRoom(logger, target, SizeText.Format(needed), SizeText.Format(free));
-                hasLogged = true;
-            }
+            NodeLog.UpgradeCopyLacksRoom(logger, target, SizeText.Format(shortage.Needed), SizeText.Format(shortage.Free));
+        }
 
+        while (shortage is not null)
+        {
             await Task.Delay(RetryInterval, clock, cancellation);
+            shortage = Keep(position, cancellation);
         }
 
         NodeLog.UpgradeCopyKept(logger, CommandVersions.Floor, target);
@@ -70,11 +70,17 @@ internal sealed class UpgradeCopy(WorkingDirectory directory)
     /// <exception cref="IOException">The disk lacks the room, or the copy cannot be written.</exception>
     public void KeepBeforeRecovery(RecoveredLog log)
     {
-        if (MayBeOld() && PositionOf(log) is { } position && !TryKeep(position, CancellationToken.None, out var needed, out var free))
+        if (!MayBeOld() || PositionOf(log) is not { } position)
+        {
+            return;
+        }
+
+        var shortage = Keep(position, CancellationToken.None);
+        if (shortage is not null)
         {
             throw new IOException(
-                $"the data is from an older release, so its files must first be copied to {target}. That needs {SizeText.Format(needed)}, "
-                + $"but only {SizeText.Format(free)} is free. Make room, and try again");
+                $"the data is from an older release, so its files must first be copied to {target}. That needs "
+                + $"{SizeText.Format(shortage.Needed)}, but only {SizeText.Format(shortage.Free)} is free. Make room, and try again");
         }
     }
 
@@ -144,10 +150,9 @@ internal sealed class UpgradeCopy(WorkingDirectory directory)
         .SelectMany(new DirectoryInfo(directory.DirectoryPath).EnumerateFiles)
         .Where(file => !file.Name.EndsWith("-shm", StringComparison.Ordinal) && !file.Name.EndsWith("-reserve", StringComparison.Ordinal));
 
-    /// <summary>Returns false if the disk lacks the room.</summary>
-    private bool TryKeep(LogIndex end, CancellationToken cancellation, out long needed, out long free)
+    /// <summary>Makes the copy and returns null, or says how much room the disk lacks.</summary>
+    private Shortage? Keep(LogIndex end, CancellationToken cancellation)
     {
-        (needed, free) = (0, 0);
         try
         {
             // An earlier copy is outdated if the old release has written to the log since.
@@ -155,19 +160,19 @@ internal sealed class UpgradeCopy(WorkingDirectory directory)
             var positionFile = Path.Combine(target, PositionName);
             if (File.Exists(positionFile) && File.ReadAllText(positionFile) == position)
             {
-                return true;
+                return null;
             }
 
             DeleteFolder(Unfinished);
-            needed = FindFiles().Sum(file => file.Length) + SpareBytes;
-            free = DiskSpace.FreeBytesFor(target) ?? long.MaxValue;
+            var needed = FindFiles().Sum(file => file.Length) + SpareBytes;
+            var free = DiskSpace.FreeBytesFor(target) ?? long.MaxValue;
             if (free < needed)
             {
-                return false;
+                return new Shortage(needed, free);
             }
 
             Copy(position, cancellation);
-            return true;
+            return null;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -191,4 +196,6 @@ internal sealed class UpgradeCopy(WorkingDirectory directory)
         Directory.Move(Unfinished, target);
         DirectorySync.Flush(directory.DirectoryPath);
     }
+
+    private sealed record Shortage(long Needed, long Free);
 }

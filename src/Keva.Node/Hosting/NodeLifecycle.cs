@@ -213,6 +213,7 @@ internal sealed class NodeLifecycle(NodeSettings settings, NodePorts ports) : IA
             SurveyBackups = wanted => storage.RunBlockingAsync(() => survey.RunAsync(wanted, stop), stop),
             BuildBackup = ids => storage.RunBlockingAsync(() => survey.BuildIntoAsync(ids, directory.CreateScratchFile(), stop), stop),
             Directory = directory,
+            NewId = () => Math.Max((ulong)ports.NewId(), 1),
             Restart = settings.Journal.Plugin == JournalKind.Keva ? ports.Restart : null,
         });
     }

@@ -42,6 +42,15 @@ public sealed class DependencyTests
         .SelectMany(FunctionsOf)
         .Select(NameOf));
 
+    // The simulator runs the other files, and a seed must repeat their ids.
+    [Fact]
+    public void Only_the_code_that_opens_a_real_node_draws_ids_without_the_port() => Assert.Equal(
+        ["KevaNode.cs", "NodeFoundation.cs"],
+        Directory.GetFiles(Repository.PathOf("src/Keva.Node"), "*.cs", SearchOption.AllDirectories)
+            .Where(path => File.ReadAllText(path).Contains($"{nameof(RandomId)}.", StringComparison.Ordinal))
+            .Select(Path.GetFileName)
+            .Order(StringComparer.Ordinal));
+
     private static IEnumerable<string> FindOptionalFunctions(IEnumerable<Type> types) => types
         .SelectMany(FunctionsOf)
         .Where(property => property.SetMethod is { IsPrivate: false } && !IsRequired(property))

@@ -44,7 +44,7 @@ internal sealed class Reconciler(ReconcilerSetup setup)
         Directory = setup.Directory,
         SurveyBackups = setup.SurveyBackups,
         BuildBackup = setup.BuildBackup,
-        NewId = RandomId.Next,
+        NewId = setup.NewId,
         Restart = setup.Restart,
     });
 

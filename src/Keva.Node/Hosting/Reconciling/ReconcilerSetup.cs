@@ -33,6 +33,9 @@ internal sealed record ReconcilerSetup(
 
     public required IRepairDirectory Directory { get; init; }
 
+    /// <inheritdoc cref="RecoverySetup.NewId"/>
+    public required Func<ulong> NewId { get; init; }
+
     /// <inheritdoc cref="RecoverySetup.Restart"/>
     public required Action? Restart { get; init; }
 }

@@ -82,7 +82,7 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
         var system = Host.StartSystem("keva");
         system.EventStream.Subscribe(new ReplyRef(OnUnhandled), typeof(UnhandledMessage));
         actors = ActorRegistry.For(system);
-        Run(() => node.StartAsync(new ActorSystemPort(system, "node", Actors), CancellationToken.None));
+        Run(() => StartAsync(new ActorSystemPort(system, "node", Actors)));
     }
 
     public SimulatedMachine Machine { get; }
@@ -362,6 +362,18 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
     public IReadOnlyList<GossipPeer> Gossiped { get; set; } = [];
 
     public override string ToString() => Host.Name;
+
+    private async Task StartAsync(ActorSystemPort system)
+    {
+        try
+        {
+            await node.StartAsync(system, CancellationToken.None);
+        }
+        catch (OperationCanceledException) when (IsStopping)
+        {
+            // The stop has aborted the start, and ends the process.
+        }
+    }
 
     private NodePorts CreatePorts() => new()
     {

@@ -44,6 +44,7 @@ internal sealed class NodeLifecycle(NodeSettings settings, NodePorts ports) : IA
     /// <summary>Starts the actors, then the front, and then the background work. Returns before the node has loaded its data.</summary>
     /// <exception cref="IOException">The front cannot use its port.</exception>
     /// <exception cref="TimeoutException">The first actor does not answer.</exception>
+    /// <exception cref="OperationCanceledException">The caller, a stop or a disposal has aborted the start.</exception>
     public async Task StartAsync(ActorSystemPort actors, CancellationToken cancellation)
     {
         var started = new TaskCompletionSource();
@@ -75,17 +76,22 @@ internal sealed class NodeLifecycle(NodeSettings settings, NodePorts ports) : IA
     /// <returns>False if the stop was cut short, by <paramref name="force"/> or by <c>actors.shutdown-timeout</c>.</returns>
     public async Task<bool> StopAsync(bool mustLeave, CancellationToken force)
     {
-        await Volatile.Read(ref starting);
-        if (parts is not { } node || front is null || ending.IsCancellationRequested)
-        {
-            return false;
-        }
-
         var leaves = !hasLeft && (mustLeave || settings.Membership.LeaveOnStop);
         var timeLimit = leaves ? ActorSystemConfiguration.StopTimeOf(settings) : settings.Actors.ShutdownTimeout;
         using var timeout = new CancellationTokenSource(timeLimit, ports.Clock);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(force, timeout.Token);
+        var start = Volatile.Read(ref starting);
+        await start.WaitAsync(deadline.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        var mayStopInOrder = start.IsCompleted && !ending.IsCancellationRequested;
+
+        // This also aborts a start that has used up the time of the stop.
         ending.Cancel();
+        if (!mayStopInOrder || parts is not { } node || front is null)
+        {
+            return false;
+        }
+
         node.Root.Tell(AnnounceStop.Instance, ActorRefs.NoSender);
 
         // This comes first, because the last changes can be saved only while the Raft groups serve.

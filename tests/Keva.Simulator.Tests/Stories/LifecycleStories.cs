@@ -77,6 +77,22 @@ public sealed class LifecycleStories
         Assert.InRange(cluster.Now - began, limit, limit + TimeSpan.FromSeconds(1));
     });
 
+    [Fact]
+    public void A_node_whose_start_hangs_still_ends_at_its_shutdown_timeout() => Story.Run(cluster =>
+    {
+        var node = cluster.Follower;
+        var limit = cluster.Simulated.Plan.Settings.Actors.ShutdownTimeout;
+        node.Crash();
+        var others = cluster.Running.Select(other => other.Process.Host).ToArray();
+        cluster.Simulated.World.IsBlocked = (host, actor) => !others.Contains(host) && actor == "/user/node";
+        node.Start();
+        var began = cluster.Now;
+
+        node.Stop();
+
+        Assert.InRange(cluster.Now - began, limit, limit + TimeSpan.FromSeconds(1));
+    });
+
     private static UInt128 CreateSession(ScriptedNode node) =>
         node.Call("a new session", all => all.Sessions.CreateAsync(TimeSpan.FromMinutes(5))).Session;
 

@@ -44,6 +44,8 @@ internal sealed class SimulatedRepairDirectory(SimulatedCluster cluster, Simulat
         return null;
     }
 
+    public string? FinishReplacement() => null;
+
     public byte[]? ReadStep() => machine.Files.GetValueOrDefault(RepairDirectory.StepName);
 
     public void WriteStep(byte[] step) => machine.Files[RepairDirectory.StepName] = step;

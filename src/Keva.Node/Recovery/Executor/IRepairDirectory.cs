@@ -20,6 +20,9 @@ internal interface IRepairDirectory
     /// <param name="restore">Takes the directory's place, and is complete before anything moves. Null to leave no data behind.</param>
     Task<string?> ReplaceAsync(ClusterRestore? restore);
 
+    /// <summary>Finishes a replacement that has broken off. Returns the path of the former data; null if none has broken off.</summary>
+    string? FinishReplacement();
+
     /// <summary>The step that an unattended recovery has yet to finish in this directory; null if there is none.</summary>
     byte[]? ReadStep();
 

@@ -18,6 +18,11 @@ internal sealed class RepairDirectory(string directory) : IRepairDirectory
 
     private string ScratchPath => Path.Combine(path, ScratchName);
 
+    private string RestoredPath => path + ".restoring";
+
+    // The former directory has this name until the new one is in place, and has the backups.
+    private string LeavingPath => path + ".setting-aside";
+
     public IStoppedDirectory Open() => StoppedDirectory.Open(path);
 
     public Stream CreateScratchFile()
@@ -58,15 +63,15 @@ internal sealed class RepairDirectory(string directory) : IRepairDirectory
 
     public async Task<string?> ReplaceAsync(ClusterRestore? restore)
     {
-        var restored = path + ".restoring";
-        if (Directory.Exists(restored))
+        FinishReplacement();
+        if (Directory.Exists(RestoredPath))
         {
-            Directory.Delete(restored, recursive: true);
+            Directory.Delete(RestoredPath, recursive: true);
         }
 
         if (restore is not null)
         {
-            await restore.RunAsync(restored, progress: null, CancellationToken.None);
+            await restore.RunAsync(RestoredPath, progress: null, CancellationToken.None);
         }
 
         File.Delete(ScratchPath);
@@ -76,22 +81,43 @@ internal sealed class RepairDirectory(string directory) : IRepairDirectory
             hasData = held.Identity.IsFormed;
         }
 
-        var aside = string.Create(CultureInfo.InvariantCulture, $"{path}.before-{TimeProvider.System.GetUtcNow():yyyyMMdd'T'HHmmss'Z'}");
-        Directory.Move(path, aside);
-        if (restore is not null)
-        {
-            Directory.Move(restored, path);
-        }
-
-        DirectorySync.Flush(Path.GetDirectoryName(path)!);
-        CarryBackupsOver(aside);
+        // From here on, the next start finishes the replacement.
+        FlushParent();
+        Directory.Move(path, LeavingPath);
+        FlushParent();
+        var aside = FinishReplacement()!;
         if (!hasData)
         {
             Directory.Delete(aside, recursive: true);
             return null;
         }
 
-        File.Delete(Path.Combine(aside, StepName));
+        return aside;
+    }
+
+    public string? FinishReplacement()
+    {
+        if (!Directory.Exists(LeavingPath))
+        {
+            return null;
+        }
+
+        if (Directory.Exists(RestoredPath))
+        {
+            // A service manager may have created the missing directory.
+            DeleteIfEmpty(path);
+            if (!Directory.Exists(path))
+            {
+                Directory.Move(RestoredPath, path);
+                FlushParent();
+            }
+        }
+
+        CarryBackupsOver();
+        File.Delete(Path.Combine(LeavingPath, StepName));
+        var aside = string.Create(CultureInfo.InvariantCulture, $"{path}.before-{TimeProvider.System.GetUtcNow():yyyyMMdd'T'HHmmss'Z'}");
+        Directory.Move(LeavingPath, aside);
+        FlushParent();
         return aside;
     }
 
@@ -108,14 +134,26 @@ internal sealed class RepairDirectory(string directory) : IRepairDirectory
         }
     }
 
-    /// <summary>The backups stay with the node, as those in any other directory do. A later step may need them.</summary>
-    private void CarryBackupsOver(string aside)
+    private static void DeleteIfEmpty(string folder)
     {
-        var backups = Path.Combine(aside, WorkingDirectory.BackupFolder);
-        if (Directory.Exists(backups))
+        if (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any())
+        {
+            Directory.Delete(folder);
+        }
+    }
+
+    private void FlushParent() => DirectorySync.Flush(Path.GetDirectoryName(path)!);
+
+    /// <summary>The backups stay with the node, as those in any other directory do. A later step may need them.</summary>
+    private void CarryBackupsOver()
+    {
+        var backups = Path.Combine(LeavingPath, WorkingDirectory.BackupFolder);
+        var target = Path.Combine(path, WorkingDirectory.BackupFolder);
+        DeleteIfEmpty(target);
+        if (Directory.Exists(backups) && !Directory.Exists(target))
         {
             DirectorySync.Create(path, isPrivate: true);
-            Directory.Move(backups, Path.Combine(path, WorkingDirectory.BackupFolder));
+            Directory.Move(backups, target);
             DirectorySync.Flush(path);
         }
     }

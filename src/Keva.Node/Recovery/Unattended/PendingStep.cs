@@ -21,6 +21,12 @@ internal sealed class PendingStep(
     {
         try
         {
+            var formerData = directory.FinishReplacement();
+            if (formerData is not null)
+            {
+                RecoveryLog.FormerDataKept(logger, formerData);
+            }
+
             if (directory.ReadStep() is not { } file)
             {
                 return null;

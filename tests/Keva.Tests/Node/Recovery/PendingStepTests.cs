@@ -139,9 +139,52 @@ public sealed class PendingStepTests : IDisposable
         Assert.Equal(Lost, new ClusterId(WorkingDirectory.PeekIdentity(Work)!.Cluster).ToString());
     }
 
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(true, 1)]
+    [InlineData(true, 2)]
+    [InlineData(true, 3)]
+    [InlineData(false, 0)]
+    [InlineData(false, 1)]
+    [InlineData(false, 3)]
+    public async Task A_start_finishes_a_replacement_that_broke_off_and_the_node_keeps_its_backups(bool restores, int progress)
+    {
+        var leaving = Work + ".setting-aside";
+        var backups = Path.Combine(Work, WorkingDirectory.BackupFolder);
+        Directory.CreateDirectory(backups);
+        await File.WriteAllTextAsync(Path.Combine(backups, "saved"), "keys");
+        await File.WriteAllTextAsync(StepPath, restores ? Restore : SetAside);
+        Directory.Move(Work, leaving);
+        if (restores)
+        {
+            SampleDirectory.MakeMember(progress < 2 ? Work + ".restoring" : Work);
+        }
+
+        if (progress > 0)
+        {
+            Directory.CreateDirectory(Work);
+        }
+
+        if (progress > 2)
+        {
+            Directory.Move(Path.Combine(leaving, WorkingDirectory.BackupFolder), backups);
+        }
+
+        await StartAsync();
+
+        Assert.Equal("keys", await File.ReadAllTextAsync(Path.Combine(backups, "saved")));
+        Assert.Equal(restores, WorkingDirectory.PeekIdentity(Work) is not null);
+        Assert.Equal(OwnKeys, await CountFormerKeysAsync());
+    }
+
     private async Task FinishAsync(string step)
     {
         await File.WriteAllTextAsync(StepPath, step);
+        await StartAsync();
+    }
+
+    private async Task StartAsync()
+    {
         var backups = new BackupSurvey([new BackupDisk(Backups)], long.MaxValue, static () => new MemoryStream());
         var node = new NodeDirectory("host1", Work);
         await new PendingStep(node, new RepairDirectory(Work), backups, RandomId.Next, TimeProvider.System, NullLogger.Instance)

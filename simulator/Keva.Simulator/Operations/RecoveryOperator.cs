@@ -33,7 +33,12 @@ internal sealed partial class RecoveryOperator(SimulatedCluster cluster, Fleet f
                 values[key] = value;
             }
 
-            givesUpReplica |= warning.Contains("cannot be combined", StringComparison.Ordinal);
+            if (warning.Contains("cannot be combined", StringComparison.Ordinal))
+            {
+                rules.CheckRefusal(warning);
+                givesUpReplica = true;
+            }
+
             if (NamedCount.Match(warning) is { Success: true } count)
             {
                 replicas = Math.Max(replicas, count.Groups["count"].Value[0] - '0');

@@ -1,7 +1,10 @@
 using System.Text;
+using Keva.Api;
+using Keva.Node.Backups.Files;
 using Keva.Node.Backups.Moments;
 using Keva.Node.Gateway;
 using Keva.Node.Recovery.Offline;
+using Keva.Node.Recovery.Unattended;
 using Keva.Node.Security;
 using Keva.Simulator.Backups;
 using Keva.Simulator.Losses;
@@ -17,6 +20,8 @@ internal sealed class RecoveryRules(SimulatedCluster cluster, OperatorTerminal t
 {
     private readonly List<(KeyLedger Key, string Node, string Place, int Version)> copies = [];
     private readonly HashSet<string> knowersOfToken = new(StringComparer.Ordinal);
+    private readonly List<ReplicasModel> survivors = [];
+    private readonly List<BackupDescription> backups = [];
     private (string Hash, long Revision)? token;
     private string lost = "";
     private uint lastGroup;
@@ -34,6 +39,7 @@ internal sealed class RecoveryRules(SimulatedCluster cluster, OperatorTerminal t
         foreach (var pod in pods)
         {
             NoteBackups(pod);
+            NoteNewestBackup(pod);
             if (pod.Machine.HasData)
             {
                 NoteReplicas(pod.Machine);
@@ -47,6 +53,9 @@ internal sealed class RecoveryRules(SimulatedCluster cluster, OperatorTerminal t
         isOrdered = true;
         source = namedSource;
     }
+
+    public void CheckRefusal(string warning) => Require(
+        !new LeftSources(survivors, backups).CanBeCombined(), "a recovery refuses only sources that cannot be combined", $"{warning}");
 
     public void CheckServingClusters()
     {
@@ -119,6 +128,16 @@ internal sealed class RecoveryRules(SimulatedCluster cluster, OperatorTerminal t
         }
     }
 
+    private void NoteNewestBackup(SupervisedNode pod)
+    {
+        var survey = new BackupSurvey([pod.Volumes.Backups], long.MaxValue, static () => new MemoryStream());
+        var findings = terminal.Run("building a backup", () => survey.RunAsync([lost], CancellationToken.None));
+        if (findings.Newest is { } state)
+        {
+            backups.Add(state.Description);
+        }
+    }
+
     // The file's content says which keys it has, so the rule needs no layout.
     private void NotePartialBackup(SupervisedNode pod, StoredBackup partial)
     {
@@ -135,6 +154,7 @@ internal sealed class RecoveryRules(SimulatedCluster cluster, OperatorTerminal t
     private void NoteReplicas(SimulatedMachine machine)
     {
         using var node = terminal.Run("reading a survivor", () => StoppedNode.OpenAsync(new SimulatedDirectory(cluster, machine)));
+        survivors.Add(node.DescribeReplicas());
         foreach (var (group, state) in node.States)
         {
             // A group does not serve the keys that it is still receiving.

@@ -5,7 +5,8 @@ namespace Keva.Node.Contracts;
 /// <summary>The capabilities of this release.</summary>
 internal static class LocalCapabilities
 {
-    public const NodeAbilities All = Baseline | NodeAbilities.KeptMoments | NodeAbilities.VersionFloor | NodeAbilities.DecidesStops;
+    public const NodeAbilities All =
+        Baseline | NodeAbilities.KeptMoments | NodeAbilities.VersionFloor | NodeAbilities.DecidesStops | NodeAbilities.UpperBounds;
 
     /// <summary>
     /// The 22 flags of release 1.3.0. Every peer has them, but a node of 1.3.0 turns a feature off unless its peers announce the flag.

@@ -83,6 +83,9 @@ internal enum NodeAbilities : ulong
 
     /// <summary>As the leader, the node answers the intents to stop, and reports which members are stopping.</summary>
     DecidesStops = 268435456,
+
+    /// <summary>On request, the node says up to which entry its snapshot of a space has changes.</summary>
+    UpperBounds = 536870912,
 }
 
 /// <summary>The handshake message, which two nodes exchange at the beginning of every connection.</summary>

@@ -196,7 +196,7 @@ internal sealed class StoreActor : UntypedActor, IWithTimers
                     publisher.KeepHistoryForOtherGroups(state, changes);
                 }
 
-                checkpoints.OnCommandApplied(before.Entry, entry.Payload.Length, hasChangedKeys: changes.Count > before.Changes, changes);
+                checkpoints.OnCommandApplied(before.Entry, entry.Payload.Length, firstChange: before.Changes, changes);
                 time.OnApplied(entry.Term.Value, result.Time);
                 ReportRounds(result);
                 changes = before.Hold == state.Rounds.Hold ? changes : OnHoldChanged(changes, before.Changes);

@@ -22,8 +22,8 @@ internal sealed record BackupDescription(string Cluster, string ClusterId, strin
     internal LogEntryModel? Main { get; init; }
 
     /// <summary>
-    /// In a backup that was built from changes: the groups of which it may have changes beyond their stated positions, each with the last
-    /// entry that can have made such a change. Null up to release 1.3.0.
+    /// The groups of which the backup may have changes beyond their stated positions, each with the last entry that can have made such a
+    /// change. Null up to release 1.3.0, and in a direct backup of a single group.
     /// </summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -106,13 +106,17 @@ internal sealed record BackupDescription(string Cluster, string ClusterId, strin
 
     /// <summary>
     /// Whether an earlier release has built the backup from the changes of several groups, and so may understate any position. Only a built
-    /// backup has a scheduled backup's term, but neither its chain nor its time of opening.
+    /// backup has a scheduled backup's term, but neither its chain nor its time of opening. The files of release 1.1.0 have no term. Then
+    /// the time tells: a moment is a whole millisecond, as the time of a direct backup is only once in 10,000 backups.
     /// </summary>
-    internal bool LacksUpperBounds => this is { Ordered: true, TermIdentity: not null, Chain: null, OpenedAt: null, UpperBounds: null };
+    internal bool LacksUpperBounds => this is { Ordered: true, Chain: null, OpenedAt: null, UpperBounds: null }
+        && (TermIdentity is not null || Time.Ticks % TimeSpan.TicksPerMillisecond == 0);
+
+    /// <summary>The upper bound of a group that may have changes from any entry.</summary>
+    internal static LogEntryModel NoBound { get; } = new(long.MaxValue, long.MaxValue);
 
     /// <summary>The last entry of the group from which the backup can have a change; null if that is the group's stated position.</summary>
-    internal LogEntryModel? UpperBoundOf(string group) =>
-        LacksUpperBounds ? new LogEntryModel(long.MaxValue, long.MaxValue) : UpperBounds?.GetValueOrDefault(group);
+    internal LogEntryModel? UpperBoundOf(string group) => LacksUpperBounds ? NoBound : UpperBounds?.GetValueOrDefault(group);
 
     /// <summary>Returns null if the backup does not list the space or part.</summary>
     internal BackupSpace? Find(string group) => Groups.FirstOrDefault(saved => saved.Prefix == group);

@@ -6,6 +6,7 @@ using Keva.Node.Base;
 using Keva.Node.Base.Text;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Layouts;
 using Keva.Store.Spaces;
@@ -16,6 +17,12 @@ namespace Keva.Node.Backups.Files;
 /// <summary>Either a snapshot of the store at one revision, or the reason why there is none.</summary>
 internal readonly record struct BackupOpening(ICheckpointSnapshot? Snapshot, KevaFailure? Failure)
 {
+    /// <summary>Of one group: the last entry of which the snapshot has changes; null if that is the snapshot's applied entry.</summary>
+    public EntryId? UpperBound { get; init; }
+
+    /// <summary>Of a whole backup: each <see cref="UpperBound"/>, by the name of its group.</summary>
+    public IReadOnlyDictionary<string, LogEntryModel>? UpperBounds { get; init; }
+
     /// <summary>The spaces and parts of the cluster.</summary>
     public IReadOnlyList<BackupSpace>? Groups { get; init; }
 
@@ -37,6 +44,7 @@ internal readonly record struct BackupOpening(ICheckpointSnapshot? Snapshot, Kev
         {
             Main = new LogEntryModel(applied.Term.Value, applied.Index.Value),
             Ordered = IsOrdered ? true : null,
+            UpperBounds = IsOrdered ? UpperBounds : null,
         };
         return whole.With(Groups ?? [], Layout).WithVersioned(Versioned ?? []);
     }
@@ -261,6 +269,20 @@ internal sealed class BackupSource(
             [var (_, only)] when present is null => only,
             _ => new MergedSnapshot(opened, present),
         };
-        return new BackupOpening(whole, whole is null ? NoData : null) { Groups = listed.Length > 0 ? listed : null, Layout = present };
+        var bounds = new Dictionary<string, LogEntryModel>(StringComparer.Ordinal);
+        foreach (var (group, opening) in all)
+        {
+            if (opening.UpperBound is { } bound)
+            {
+                bounds[group.Name] = new LogEntryModel(bound.Term.Value, bound.Index.Value);
+            }
+        }
+
+        return new BackupOpening(whole, whole is null ? NoData : null)
+        {
+            Groups = listed.Length > 0 ? listed : null,
+            Layout = present,
+            UpperBounds = bounds,
+        };
     }
 }

@@ -38,7 +38,9 @@ internal sealed record ReplicaSnapshots(IKeyStore Group, IActorRef Store, ICheck
             Clock.CreateTimer(_ => cut.Fail("the disk is too slow"), state: null, CheckpointTimeout, Timeout.InfiniteTimeSpan);
         Store.Tell(cut, ActorRefs.NoSender);
         var opening = OpeningOf(await cut.Opened);
-        return opening.Snapshot is { } snapshot ? new BackupOpening(new RewoundSnapshot(snapshot, cut.Earlier!), null) : opening;
+        return opening.Snapshot is { } snapshot
+            ? new BackupOpening(new RewoundSnapshot(snapshot, cut.Earlier!), null) { UpperBound = cut.Earlier!.UpperBound }
+            : opening;
 
         void FailUnlessReached()
         {

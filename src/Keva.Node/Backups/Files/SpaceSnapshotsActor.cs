@@ -51,7 +51,7 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
         this.open = open;
         this.now = now;
         lastNumber = firstNumber;
-        Receive<OpenSpaceSnapshot>(message => OnOpen(message.Revision));
+        Receive<OpenSpaceSnapshot>(OnOpen);
         Receive<Opened>(OnOpened);
         Receive<KeepSpaceSnapshot>(OnKeepAlive);
         Receive<ReadSpaceSnapshot>(OnRead);
@@ -72,7 +72,7 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void OnOpen(long revision)
+    private void OnOpen(OpenSpaceSnapshot message)
     {
         if (snapshots.Count == MaxOpen)
         {
@@ -85,8 +85,8 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
             Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickInterval, TickInterval);
         }
 
-        snapshots.Add(++lastNumber, new Snapshot { LastActivity = now(), Requester = Sender });
-        _ = OpenAsync(Self, lastNumber, revision, stopping.Token);
+        snapshots.Add(++lastNumber, new Snapshot { LastActivity = now(), Requester = Sender, WantsUpperBound = message.WantsUpperBound });
+        _ = OpenAsync(Self, lastNumber, message.Revision, stopping.Token);
     }
 
     private async Task OpenAsync(IActorRef actor, long number, long revision, CancellationToken cancellation)
@@ -149,8 +149,9 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
         }
         else
         {
-            requester.Tell(new SpaceSnapshotState(
-                null, self, number, snapshot.Opened is { } opened ? CheckpointRecords.ToStore(opened.Metadata, opened.RecordCount) : null));
+            var state = new SpaceSnapshotState(
+                null, self, number, snapshot.Opened is { } opened ? CheckpointRecords.ToStore(opened.Metadata, opened.RecordCount) : null);
+            requester.Tell(state with { UpperBound = snapshot.WantsUpperBound ? snapshot.Opening?.UpperBound : null });
         }
     }
 
@@ -230,6 +231,8 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
 
         /// <summary>The actor that waits for the snapshot to open; null if no actor waits.</summary>
         public IActorRef? Requester { get; set; }
+
+        public bool WantsUpperBound { get; init; }
 
         public TimeSpan LastActivity { get; set; }
 

@@ -15,6 +15,10 @@ internal sealed class ReplayedDescription(RestorePoint point)
     private readonly Dictionary<uint, ReplayedPosition> positions = [];
     private readonly SortedSet<string> versioned = new(point.Backup.Description.Versioned ?? [], StringComparer.Ordinal);
     private GroupList? groups;
+    private bool hasExactPositions;
+
+    // Whether the moment has a change that no position follows. Up to release 1.3.0, that happens while a node is behind a group.
+    private bool hasUnplacedChange;
 
     public void Add(in Change change)
     {
@@ -22,6 +26,8 @@ internal sealed class ReplayedDescription(RestorePoint point)
         {
             var position = PositionRecord.From(change);
             PositionOf(position.Group).Add(position);
+            hasExactPositions |= position.IsExact;
+            hasUnplacedChange = false;
             return;
         }
 
@@ -30,6 +36,7 @@ internal sealed class ReplayedDescription(RestorePoint point)
             return;
         }
 
+        hasUnplacedChange |= change.Kind is ChangeKind.Set or ChangeKind.Deleted or ChangeKind.Expired or ChangeKind.RangeDeleted;
         if (change.Kind == ChangeKind.Groups)
         {
             groups = GroupList.Decode(change.Value.ToArray());
@@ -51,7 +58,7 @@ internal sealed class ReplayedDescription(RestorePoint point)
             Revision = point.Moment.Revision,
             Release = NodeVersion.Text,
             Main = start.Main is null ? null : PositionOf(RaftGroup.Main.Number).LastFrom(start.Main),
-            UpperBounds = start.Chain is null ? start.UpperBounds : FindUpperBounds(spaces),
+            UpperBounds = FindUpperBounds(spaces),
             Rules = groups is null ? start.Rules : description.Rules,
             Ordered = groups is { Groups.Count: > 0 } ? true : start.Ordered,
             Chain = null,
@@ -86,7 +93,12 @@ internal sealed class ReplayedDescription(RestorePoint point)
 
         void Add(string name, uint group, LogEntryModel first)
         {
-            if (PositionOf(group).UpperBoundFrom(first) is { } bound)
+            // The backup at the start may end within a batch, too. A change does not say which group has made it.
+            var last = PositionOf(group).LastFrom(first);
+            var replayed = hasUnplacedChange && !hasExactPositions ? BackupDescription.NoBound : PositionOf(group).UpperBoundFrom(first);
+            var earlier = group == RaftGroup.Main.Number || start.Find(name)?.Group == group ? start.UpperBoundOf(name) : null;
+            var bound = LogEntryModel.Max(replayed ?? last, earlier ?? last);
+            if (bound.IsAfter(last))
             {
                 bounds[name] = bound;
             }

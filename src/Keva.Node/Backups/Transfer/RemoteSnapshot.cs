@@ -53,14 +53,14 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
 
     /// <param name="members">The actor that asks the members of the space (<see cref="Routing.Forwarding.ForwarderActor"/>).</param>
     /// <param name="space">The name of the space.</param>
-    /// <param name="revision">The revision at which the snapshot shows the keys; 0 for any.</param>
+    /// <param name="request">Says at which revision the snapshot shows the keys.</param>
     /// <param name="timeout">The longest time to wait for the actor's answer.</param>
     /// <param name="clock">Measures the timeout, and schedules the keep-alive messages to the member.</param>
     /// <param name="cancellation">Cancels the wait while the member brings its checkpoint up to date.</param>
     public static async Task<BackupOpening> OpenAsync(
-        IActorRef members, string space, long revision, TimeSpan timeout, TimeProvider clock, CancellationToken cancellation)
+        IActorRef members, string space, OpenSpaceSnapshot request, TimeSpan timeout, TimeProvider clock, CancellationToken cancellation)
     {
-        var state = await AskAsync(members, new OpenSpaceSnapshot(revision), timeout, clock);
+        var state = await AskAsync(members, request, timeout, clock);
         while (state is { Error: null, Content: null } && !cancellation.IsCancellationRequested)
         {
             state = await AskAsync(members, new AskMember(state.Member, new KeepSpaceSnapshot(state.Number)), timeout, clock);
@@ -68,7 +68,10 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
 
         if (state.Content is { } content)
         {
-            return new BackupOpening(new RemoteSnapshot(members, space, timeout, clock, state, content), null);
+            return new BackupOpening(new RemoteSnapshot(members, space, timeout, clock, state, content), null)
+            {
+                UpperBound = state.UpperBound,
+            };
         }
 
         if (state.Error is null)

@@ -5,6 +5,7 @@ using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Routing;
+using Keva.Node.Routing.Forwarding;
 using Keva.Store.Spaces;
 
 namespace Keva.Node.Backups.Transfer;
@@ -47,12 +48,15 @@ internal sealed class SpaceSnapshots(GroupStores stores, SpaceDirectory director
             { Replica: { } replica, Gateway: var gateway, Views: var views } =>
                 await new ReplicaSnapshots(Serve(gateway, views), replica.Store, replica.Checkpoints, clock)
                     .OpenAsync(revision, cancellation),
-            { Gateway: var members } => await RemoteSnapshot.OpenAsync(members, name, revision, timeout, clock, cancellation),
+            { Gateway: var members } => await RemoteSnapshot.OpenAsync(members, name, RequestFor(revision), timeout, clock, cancellation),
         };
         return opening.Failure is { } failure
             ? new BackupOpening(null, BackupSource.GroupFailure(name, failure))
             : opening;
     }
+
+    private OpenSpaceSnapshot RequestFor(long revision) =>
+        new(revision) { WantsUpperBound = LocalCapabilities.IsCommon(NodeAbilities.UpperBounds, stores.Views.Current) };
 
     private KeyValueService Serve(IActorRef gateway, ClusterViewHolder views) =>
         new(gateway, views, timeout, clock) { FindSuccessor = null };

@@ -23,8 +23,8 @@ internal sealed class CheckpointCuts(ICheckpointStore checkpoints, KeyHistory hi
     private readonly List<CheckpointCut> waiting = [];
     private readonly Queue<CutDelta> taken = new();
 
-    // For each entry with changes in the history: the revision after that entry, and the entry before it.
-    private readonly Queue<(long Revision, EntryId Before)> positions = new();
+    // For each entry with changes in the history: the revision of its first change, the revision after it, and the entry before it.
+    private readonly Queue<(long FirstRevision, long Revision, EntryId Before)> positions = new();
 
     // The positions of all changes after this revision are known.
     private long positionsFrom;
@@ -36,9 +36,9 @@ internal sealed class CheckpointCuts(ICheckpointStore checkpoints, KeyHistory hi
 
     /// <summary>Call this after each entry that changes keys.</summary>
     /// <param name="hasGroups">Whether the cluster has spaces or parts. Otherwise no backup asks for a revision.</param>
-    public void OnChanged(EntryId before, long revision, bool hasGroups)
+    public void OnChanged(EntryId before, long firstRevision, long revision, bool hasGroups)
     {
-        positions.Enqueue((revision, before));
+        positions.Enqueue((firstRevision, revision, before));
         while (positions.TryPeek(out var oldest) && (!hasGroups || oldest.Revision <= history.From))
         {
             positionsFrom = positions.Dequeue().Revision;
@@ -102,7 +102,7 @@ internal sealed class CheckpointCuts(ICheckpointStore checkpoints, KeyHistory hi
         var applied = positions.Where(position => position.Revision > cut.Revision)
             .Select(position => position.Before)
             .FirstOrDefault(new EntryId(new LogIndex(state.AppliedIndex), new Term(state.AppliedTerm)));
-        var earlier = new UndoRecords(cut.Revision, applied);
+        var earlier = new UndoRecords(cut.Revision, applied) { UpperBound = FindUpperBound(cut.Revision) };
         earlier.Add(history.After(cut.Revision));
         earlier.Add(unpublished);
         if (cut.Revision < Math.Max(history.From, positionsFrom) || !earlier.IsComplete)
@@ -114,4 +114,10 @@ internal sealed class CheckpointCuts(ICheckpointStore checkpoints, KeyHistory hi
         cut.Earlier = earlier;
         taken.Enqueue(new CutDelta(cut, state.TakeDelta(), configuration, lag.AppliedBytes));
     }
+
+    // A term begins with an entry that changes nothing, so an entry with changes has the term of the entry before it.
+    private EntryId? FindUpperBound(long revision) => positions
+        .Where(position => position.FirstRevision <= revision && revision < position.Revision)
+        .Select(position => (EntryId?)new EntryId(new LogIndex(position.Before.Index.Value + 1), position.Before.Term))
+        .LastOrDefault();
 }

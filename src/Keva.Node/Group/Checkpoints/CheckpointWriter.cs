@@ -44,13 +44,14 @@ internal sealed class CheckpointWriter(StoreActorSetup setup, CheckpointHistory 
     private bool CanWrite => delta is null && replacer is null;
 
     /// <param name="previous">The entry before the command.</param>
+    /// <param name="firstChange">Where the command's own changes begin in <paramref name="unpublished"/>.</param>
     /// <param name="unpublished">The applied changes that the history does not have yet.</param>
-    public void OnCommandApplied(EntryId previous, int commandBytes, bool hasChangedKeys, List<KeyChange> unpublished)
+    public void OnCommandApplied(EntryId previous, int commandBytes, int firstChange, List<KeyChange> unpublished)
     {
         lag.OnApplied(commandBytes);
-        if (hasChangedKeys)
+        if (firstChange < unpublished.Count)
         {
-            cuts.OnChanged(previous, state.Revision, setup.Revisions.Features.HasGroups);
+            cuts.OnChanged(previous, unpublished[firstChange].Revision, state.Revision, setup.Revisions.Features.HasGroups);
         }
 
         cuts.TakeDue(state, Configuration, unpublished);

@@ -17,6 +17,9 @@ internal sealed class UndoRecords(long revision, EntryId applied)
     /// <summary>The last log entry that made no change after the revision. A repair compares it with the logs of replicas.</summary>
     public EntryId Applied => applied;
 
+    /// <summary>The last later entry that made a change up to the revision, as a batch can; null if there is none.</summary>
+    public EntryId? UpperBound { get; init; }
+
     /// <summary>False if a change did not know the record that it replaced.</summary>
     public bool IsComplete { get; private set; } = true;
 

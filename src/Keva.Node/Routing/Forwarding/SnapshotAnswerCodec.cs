@@ -18,6 +18,8 @@ internal static class SnapshotAnswerCodec
             Member = state.Member.Value,
             Number = state.Number,
             Header = state.Content is { } content ? Bytes(SnapshotChunkCodec.EncodeHeader(content)) : ByteString.Empty,
+            UpperIndex = state.UpperBound?.Index.Value ?? 0,
+            UpperTerm = state.UpperBound?.Term.Value ?? 0,
         },
     };
 
@@ -46,7 +48,7 @@ internal static class SnapshotAnswerCodec
             return SpaceSnapshotState.Failed(failure);
         }
 
-        if (wire.Snapshot is not { Header: var header } snapshot)
+        if (wire.Snapshot is not { Header: var header, UpperIndex: >= 0, UpperTerm: >= 0 } snapshot)
         {
             return null;
         }
@@ -57,7 +59,8 @@ internal static class SnapshotAnswerCodec
             return state;
         }
 
-        return SnapshotChunkCodec.TryReadHeader(header.Span, out var content) ? state with { Content = content } : null;
+        EntryId? bound = snapshot.UpperIndex == 0 ? null : new EntryId(new LogIndex(snapshot.UpperIndex), new Term(snapshot.UpperTerm));
+        return SnapshotChunkCodec.TryReadHeader(header.Span, out var content) ? state with { Content = content, UpperBound = bound } : null;
     }
 
     public static SpaceSnapshotChunk? DecodeChunk(Wire.Answer wire, KevaFailure? failure, long number)

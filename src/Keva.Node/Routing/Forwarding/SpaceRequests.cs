@@ -51,7 +51,10 @@ internal static class SpaceRequests
             DecodeSeveral),
         RequestKind.Create<ClientListing, ListOutcome>(4, Delivery.Read, EncodeListing, DecodeListing, EncodeList, DecodeList),
         ForStatus(5, AskSpaceStatus.Instance),
-        ForSnapshot(6, open => new() { Revision = open.Revision }, wire => new OpenSpaceSnapshot(wire.Revision)),
+        ForSnapshot(
+            6,
+            open => new() { Revision = open.Revision, WantsUpperBound = open.WantsUpperBound },
+            wire => new OpenSpaceSnapshot(wire.Revision) { WantsUpperBound = wire.WantsUpperBound }),
         ForSnapshot(7, keep => new() { Snapshot = keep.Number }, wire => new KeepSpaceSnapshot(wire.Snapshot)),
         RequestKind.Create<ReadSpaceSnapshot, SpaceSnapshotChunk>(
             8,

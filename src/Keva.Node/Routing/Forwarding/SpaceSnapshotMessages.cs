@@ -7,7 +7,11 @@ namespace Keva.Node.Routing.Forwarding;
 
 /// <summary>Asks a member of a space to open a snapshot of the space. The answer is a <see cref="SpaceSnapshotState"/>.</summary>
 /// <param name="Revision">The revision at which the snapshot shows the keys; 0 for any.</param>
-internal sealed record OpenSpaceSnapshot(long Revision);
+internal sealed record OpenSpaceSnapshot(long Revision)
+{
+    /// <summary>Whether the answer may have an upper bound. Nodes of release 1.3.0 drop a message with either field.</summary>
+    public bool WantsUpperBound { get; init; }
+}
 
 /// <summary>A keep-alive message: tells the member to keep the snapshot open. The answer is a <see cref="SpaceSnapshotState"/>.</summary>
 internal sealed record KeepSpaceSnapshot(long Number);
@@ -28,6 +32,9 @@ internal sealed record AskMember(NodeId Member, object Request);
 /// <param name="Content">Describes the content. Null while the member is still bringing its checkpoint up to date.</param>
 internal sealed record SpaceSnapshotState(KevaFailure? Error, NodeId Member, long Number, StoreMetadata? Content)
 {
+    /// <summary>The last entry of which the snapshot has changes; null if that is the content's applied entry.</summary>
+    public EntryId? UpperBound { get; init; }
+
     public static SpaceSnapshotState Failed(KevaFailure error) => new(error, NodeId.None, 0, null);
 }
 

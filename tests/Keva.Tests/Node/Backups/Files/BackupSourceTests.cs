@@ -1,6 +1,7 @@
 using System.Text;
 using Keva.Node.Backups.Files;
 using Keva.Node.Gateway;
+using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Layouts;
 using Keva.Store.Versions;
@@ -46,6 +47,18 @@ public sealed class BackupSourceTests
 
         Assert.Equal(new BackupOpening(null, failure), await OpenAsync(skipsUnavailable));
         Assert.True(opened.Closed.Task.IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_backup_has_the_upper_bound_of_each_group_that_it_shows_within_a_batch()
+    {
+        var snapshot = new FakeSnapshot(["b/1"], chunk: 1, revision: 4);
+        var within = new BackupOpening(snapshot, null) { UpperBound = new EntryId(new LogIndex(8), new Term(2)) };
+        groups.Add(GroupOf("b/", (_, _) => Task.FromResult(within)));
+
+        var (group, bound) = Assert.Single((await OpenAsync()).UpperBounds!);
+
+        Assert.Equal(("b/", 2, 8), (group, bound.Term, bound.Index));
     }
 
     [Fact]

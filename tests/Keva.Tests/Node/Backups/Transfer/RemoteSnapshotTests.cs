@@ -51,6 +51,24 @@ public sealed class RemoteSnapshotTests : IDisposable
         await opened.Closed.Task.WaitAsync(Deadline);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_member_tells_the_upper_bound_of_its_snapshot_only_to_a_node_that_asks_for_it(bool asks)
+    {
+        var bound = new EntryId(new LogIndex(8), new Term(2));
+        var served = new BackupOpening(new FakeSnapshot(Keys, chunk: 2, revision: 7), null) { UpperBound = bound };
+        Connect((2, Member(_ => Task.FromResult(served))));
+        var space = ForwarderActor.GatewayOf(forwarder, RemoteSpace.Group);
+
+        var opening = await RemoteSnapshot.OpenAsync(space, "s/", new(7) { WantsUpperBound = asks }, Deadline, time, CancellationToken.None)
+            .WaitAsync(Deadline);
+
+        using var snapshot = opening.Snapshot;
+        Assert.NotNull(snapshot);
+        Assert.Equal(asks ? bound : null, opening.UpperBound);
+    }
+
     [Fact]
     public async Task A_snapshot_read_fails_instead_of_switching_members_when_its_member_dies()
     {
@@ -170,7 +188,7 @@ public sealed class RemoteSnapshotTests : IDisposable
     private async Task<ICheckpointSnapshot> OpenAsync()
     {
         var space = ForwarderActor.GatewayOf(forwarder, RemoteSpace.Group);
-        var opening = await RemoteSnapshot.OpenAsync(space, "s/", revision: 0, Deadline, time, CancellationToken.None).WaitAsync(Deadline);
+        var opening = await RemoteSnapshot.OpenAsync(space, "s/", new(0), Deadline, time, CancellationToken.None).WaitAsync(Deadline);
         Assert.Null(opening.Failure);
         return opening.Snapshot!;
     }

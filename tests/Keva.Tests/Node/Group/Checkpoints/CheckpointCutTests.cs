@@ -1,4 +1,6 @@
 using Akka.Actor;
+using Keva.Client;
+using Keva.Client.Requests.Writes;
 using Keva.Journal;
 using Keva.Node.Configuration;
 using Keva.Node.Contracts.Messages;
@@ -14,6 +16,7 @@ using Keva.Raft.Membership;
 using Keva.Simulator.Actors;
 using Keva.Simulator.Disks;
 using Keva.Store;
+using Keva.Store.Batches;
 using Keva.Store.Commands;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -84,6 +87,23 @@ public sealed class CheckpointCutTests : IDisposable
 
         Assert.Equal(3, earlier.Applied.Index.Value);
         Assert.Equal(2, earlier.All.Count);
+    }
+
+    [Theory]
+    [InlineData(2, 2, null)]
+    [InlineData(3, 2, 3L)]
+    [InlineData(4, 2, 3L)]
+    [InlineData(5, 3, null)]
+    public void A_checkpoint_cut_within_a_batch_has_that_entry_as_its_upper_bound(long revision, long index, long? upperBound)
+    {
+        List<KevaTransaction> calls = [.. "abc".Select(key => new KevaTransaction { Then = [KevaCommand.Set($"{key}", "1")] })];
+        var batch = WriteBatchCodec.Decode(EntryFormat.Write(calls))!.Encode(new ProposalOrigin(2, 1));
+        Apply(1, 2);
+        Tell(new ApplyEntries(new EntryBatch([new LogEntry(new LogIndex(3), new Term(1), EntryKind.Command, batch)])));
+
+        var earlier = Cut(revision).Earlier!;
+
+        Assert.Equal((index, upperBound), (earlier.Applied.Index.Value, earlier.UpperBound?.Index.Value));
     }
 
     [Fact]

@@ -40,6 +40,20 @@ public sealed class SourceChoiceTests
     }
 
     [Theory]
+    [InlineData(0, true)]
+    [InlineData(1234, false)]
+    public void A_backup_that_was_built_from_the_files_of_release_1_1_0_is_told_from_a_direct_one(long ticks, bool isBuilt)
+    {
+        var backup = Whole("x", revision: 9);
+        var time = DateTime.UnixEpoch.AddMilliseconds(5).AddTicks(ticks);
+        backup = backup with { Description = backup.Description with { Time = time, UpperBounds = null } };
+
+        var refusal = Record.Exception(() => Assert.Equal([Replica, Replica], Choose(backup)));
+
+        Assert.Equal(isBuilt ? typeof(ClusterRecoveryException) : null, refusal?.GetType());
+    }
+
+    [Theory]
     [InlineData(9, true)]
     [InlineData(10, false)]
     public void A_backup_that_an_older_release_has_built_may_be_newer_than_any_replica(long last, bool isRefused)

@@ -92,7 +92,7 @@ internal sealed class NodeLifecycle(NodeSettings settings, NodePorts ports) : IA
             return false;
         }
 
-        node.Root.Tell(AnnounceStop.Instance, ActorRefs.NoSender);
+        node.Services.Operations.Stops.Announce();
 
         // This comes first, because the last changes can be saved only while the Raft groups serve.
         await SaveLastChangesAsync(node, deadline.Token);

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Keva.Node.Contracts;
-using Keva.Node.Contracts.Messages;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Membership.Removals;
@@ -11,8 +10,8 @@ namespace Keva.Node.Membership.Stops;
 /// Lets a stopping node leave its cluster. Once the leader has given it the stop permit, the node runs its removal, as
 /// <c>keva cluster leave</c> does. If it cannot, it stays a member, so that it can start again with its data.
 /// </summary>
-/// <param name="node">The parent of the node's actors.</param>
-internal sealed class Departure(IActorRef node, StopPermits permits, ClusterViewHolder views, TimeProvider clock)
+/// <param name="removals">The <see cref="RemovalStarterActor"/>.</param>
+internal sealed class Departure(IActorRef removals, StopPermits permits, ClusterViewHolder views, TimeProvider clock)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
@@ -40,7 +39,7 @@ internal sealed class Departure(IActorRef node, StopPermits permits, ClusterView
         };
         while (true)
         {
-            node.Tell(AnnounceStop.Instance, ActorRefs.NoSender);
+            permits.Announce();
             var obstacle = await TryAsync(request, timeLimit);
             if (obstacle is null)
             {
@@ -85,7 +84,7 @@ internal sealed class Departure(IActorRef node, StopPermits permits, ClusterView
         var answer = await permits.AskToLeaveAsync(request.MinVoters);
         return answer.IsGranted ? ObstacleOf(await RemoveAsync()) : ObstacleOf(answer);
 
-        Task<RemovalEnded?> RemoveAsync() => node.AskWithinAsync<RemovalEnded>(request, timeLimit, clock);
+        Task<RemovalEnded?> RemoveAsync() => removals.AskWithinAsync<RemovalEnded>(request, timeLimit, clock);
     }
 
     private static Obstacle ObstacleOf(StopAnswer refusal) => refusal switch

@@ -15,8 +15,15 @@ namespace Keva.Node.Membership.Stops;
 /// <param name="Views">Group 0, as this node sees it.</param>
 /// <param name="Store">The store actor of group 0.</param>
 /// <param name="Gateway">The gateway of group 0.</param>
+/// <param name="Removals">The <see cref="RemovalStarterActor"/>.</param>
 internal sealed record StopArbiterSetup(
-    MembershipSettings Settings, ClusterViewHolder Views, IActorRef Store, IActorRef Gateway, VoteOrder Votes, ILogger Logger);
+    MembershipSettings Settings,
+    ClusterViewHolder Views,
+    IActorRef Store,
+    IActorRef Gateway,
+    IActorRef Removals,
+    VoteOrder Votes,
+    ILogger Logger);
 
 /// <summary>Asks how the last removal of a surplus member has ended. The answer is a <see cref="RemovalEnded"/>.</summary>
 internal sealed record GetLastRemoval
@@ -26,7 +33,7 @@ internal sealed record GetLastRemoval
 
 /// <summary>
 /// Runs the <see cref="StopPolicy"/> while this node leads group 0: reads the <see cref="MemberRecords"/>, takes the next action, and reads
-/// again. All that the next leader needs is in these records. This actor's parent carries out the removals.
+/// again. All that the next leader needs is in these records.
 /// </summary>
 internal sealed class StopArbiterActor(StopArbiterSetup setup) : UntypedActor, IWithTimers
 {
@@ -134,7 +141,7 @@ internal sealed class StopArbiterActor(StopArbiterSetup setup) : UntypedActor, I
     private void Remove(RemoveMember request)
     {
         removal = removal with { Member = request.Name };
-        Context.Parent.Tell(request);
+        setup.Removals.Tell(request);
     }
 
     private void OnRemovalEnded(RemovalEnded ended)

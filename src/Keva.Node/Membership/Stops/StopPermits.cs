@@ -1,9 +1,11 @@
 using Akka.Actor;
+using Akka.Hosting;
 using Keva.Node.Base;
 using Keva.Node.Configuration;
 using Keva.Node.Contracts;
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
+using Keva.Node.Group;
 using Keva.Node.Routing;
 using Keva.Raft.Messages;
 
@@ -14,10 +16,14 @@ namespace Keva.Node.Membership.Stops;
 /// record in group 0, too. So only one member has it at a time, and it survives an election.
 /// </summary>
 /// <param name="main">Group 0.</param>
-/// <param name="node">The parent of the node's actors.</param>
 /// <param name="names">The names that the desired state counts; null if the node has no desired state.</param>
 internal sealed class StopPermits(
-    IKeyStore main, IActorRef node, ClusterViewHolder views, SpaceReadiness readiness, NumberedNames? names, TimeProvider clock)
+    IKeyStore main,
+    IReadOnlyActorRegistry actors,
+    ClusterViewHolder views,
+    SpaceReadiness readiness,
+    NumberedNames? names,
+    TimeProvider clock)
 {
     private static readonly TimeSpan AnswerTimeout = 4 * StopArbiterActor.Interval;
 
@@ -51,15 +57,17 @@ internal sealed class StopPermits(
                 StopOutcome.Stop, $"the disk of {views.Current.SelfName} takes no writes, and the cluster serves without it");
         }
 
-        // From now on, status counts this node as gone, and a learner may take over its vote.
         if (answer.IsGranted || answer.Outcome == StopOutcome.AwaitRemoval)
         {
-            node.Tell(AnnounceStop.Instance, ActorRefs.NoSender);
+            Announce();
         }
 
         lastRefusal = answer.IsGranted ? null : new Refusal(answer.Reason, Now);
         return answer;
     }
+
+    /// <summary>From now on, status counts this node as gone, and a learner may take over its vote.</summary>
+    public void Announce() => TellConsensus(AnnounceStop.Instance);
 
     /// <summary>Asks once, for a node that is stopping already.</summary>
     /// <param name="minVoters">See <see cref="StopIntent.MinVoters"/>.</param>
@@ -91,7 +99,7 @@ internal sealed class StopPermits(
         wait = null;
         unanswered = null;
         lastRefusal = null;
-        node.Tell(CancelStop.Instance, ActorRefs.NoSender);
+        TellConsensus(CancelStop.Instance);
         var records = await MemberRecords.ReadAsync(main, ReadConsistency.Linearizable);
         if (records is null)
         {
@@ -99,6 +107,15 @@ internal sealed class StopPermits(
         }
 
         return await WithdrawAsync(records);
+    }
+
+    // A node that has not entered a cluster has nobody to tell.
+    private void TellConsensus(object message)
+    {
+        if (actors.TryGet<RaftActor>(out var consensus))
+        {
+            consensus.Tell(message, ActorRefs.NoSender);
+        }
     }
 
     private async Task<StopAnswer> TerminateAsync(StopKind kind)

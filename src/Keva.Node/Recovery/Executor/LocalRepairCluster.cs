@@ -12,8 +12,9 @@ using Keva.Node.Recovery.Replicas;
 namespace Keva.Node.Recovery.Executor;
 
 /// <summary>The cluster of this running node. A refusal is a <see cref="ClusterRecoveryException"/>.</summary>
-/// <param name="node">The parent of the node's actors.</param>
-internal sealed class LocalRepairCluster(SpaceRecovery spaces, ClusterViewHolder views, IActorRef node, TimeProvider clock) : IRepairCluster
+/// <param name="removals">The <see cref="RemovalStarterActor"/>.</param>
+internal sealed class LocalRepairCluster(SpaceRecovery spaces, ClusterViewHolder views, IActorRef removals, TimeProvider clock)
+    : IRepairCluster
 {
     private static readonly TimeSpan RemovalTimeout = TimeSpan.FromMinutes(1);
 
@@ -23,7 +24,7 @@ internal sealed class LocalRepairCluster(SpaceRecovery spaces, ClusterViewHolder
     public async Task RemoveAsync(string member, CancellationToken cancellation)
     {
         var request = new RemoveMember(member, OnlyIfFailed: true, Force: true) { AbandonsSpaces = true, IsUnattended = true };
-        var ended = await node.AskWithinAsync<RemovalEnded>(request, RemovalTimeout, clock)
+        var ended = await removals.AskWithinAsync<RemovalEnded>(request, RemovalTimeout, clock)
             ?? throw new ClusterRecoveryException($"The removal of {member} has not ended in time.");
         ThrowIfRefused(ended.Failure);
     }

@@ -7,6 +7,7 @@ using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Group;
 using Keva.Node.Health.Fitness;
+using Keva.Node.Membership;
 using Keva.Node.Membership.Removals;
 using Keva.Raft;
 using Keva.Raft.Messages;
@@ -26,8 +27,6 @@ internal sealed class ClusterService(
     IActorRef node, IReadOnlyActorRegistry actors, ClusterViewHolder views, TimeSpan timeout, TimeProvider clock, Action hasLeft)
     : IClusterOperations
 {
-    public static readonly KevaFailure NotInCluster = new(KevaError.Joining, "This node is not yet part of a cluster.");
-
     private static readonly TimeSpan StepDownTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly KevaFailure StillLeads = new(
@@ -44,7 +43,7 @@ internal sealed class ClusterService(
 
     public async Task<RemovalEnded> RemoveAsync(RemoveMember request)
     {
-        var ended = await AskAsync<RemovalEnded>(node, request) ?? new RemovalEnded(NoAnswer);
+        var ended = await AskAsync<RemovalEnded>(actors.Get<RemovalStarterActor>(), request) ?? new RemovalEnded(NoAnswer);
         if (request is { Name: null, Cancels: false } && ended.Failure is null)
         {
             hasLeft();
@@ -82,7 +81,7 @@ internal sealed class ClusterService(
 
         if (!actors.TryGet<RaftActor>(out var consensus))
         {
-            return NotInCluster;
+            return NotInCluster.Failure;
         }
 
         return await AskAsync<TransferBegun>(consensus, new TransferLeadership(found?.Id ?? NodeId.None)) switch

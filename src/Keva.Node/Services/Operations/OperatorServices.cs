@@ -7,6 +7,7 @@ using Keva.Node.Contracts;
 using Keva.Node.Gossip;
 using Keva.Node.Group;
 using Keva.Node.Group.Events;
+using Keva.Node.Membership.Removals;
 using Keva.Node.Membership.Stops;
 using Keva.Node.Placement.Moves;
 using Keva.Node.Placement.Replicas;
@@ -36,6 +37,7 @@ internal sealed class OperatorServices
         this.groups = groups;
         var actors = setup.Actors;
         var clock = setup.Clock;
+        var removals = actors.Get<RemovalStarterActor>();
         var uses = new KeyUsageSurvey(actors, Views, setup.ServesEtcd, clock);
         var replicas = new ReplicaSurvey(Views, Directory, actors, clock);
         var barrier = new ReplicaBarrier(Views, Directory, actors, clock);
@@ -55,7 +57,7 @@ internal sealed class OperatorServices
         var dormant = new DormantReplicas(actors, setup.Checkpoints, clock);
         Replicas = new ReplicaInventory(groups.Main, Views, Directory, replicas, dormant, setup.Statistics.Store, NewestWriteAt);
         Recovery = new SpaceRecovery(groups.Main, Spaces, Directory, actors, clock) { Replicas = replicas, Views = Views };
-        Repairs = new LocalRepairCluster(Recovery, Views, setup.NodeActor, clock);
+        Repairs = new LocalRepairCluster(Recovery, Views, removals, clock);
         Backups = new BackupSource(
             groups.Main, GroupsOfBackup, () => GroupsWithoutLayout.LayoutToCopy(Directory.Table), new MoveHold(groups.Main).SetAsync)
         {
@@ -64,8 +66,8 @@ internal sealed class OperatorServices
         };
         Changes = new ChangeSource(setup.Feeds, groups, Directory, Views, actors, clock);
         Followers = new FollowerRegistry(groups.Main, clock);
-        Stops = new StopPermits(groups.Main, setup.NodeActor, Views, setup.Readiness, setup.Names, clock);
-        Departure = new Departure(setup.NodeActor, Stops, Views, clock);
+        Stops = new StopPermits(groups.Main, actors, Views, setup.Readiness, setup.Names, clock);
+        Departure = new Departure(removals, Stops, Views, clock);
         Restore = new SpreadRestore(keys, groups, Layouts, Directory, clock);
         MissingKeys = new MissingKeysRestorer(keys, Directory, clock);
         Versions = new VersionRuleService(groups.Main, Directory, () => barrier.WaitAsync());

@@ -7,9 +7,9 @@ using Keva.Node.Health;
 using Keva.Node.Http.Answers;
 using Keva.Node.Http.Requests;
 using Keva.Node.Http.Server;
+using Keva.Node.Membership;
 using Keva.Node.Recovery.Repairs;
 using Keva.Node.Security;
-using Keva.Node.Services.Operations;
 using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Http.Routes.Cluster;
@@ -45,7 +45,7 @@ internal sealed class ClusterEndpoint(
 
         if (service.View.ClusterId is not { } id)
         {
-            return ClusterService.NotInCluster;
+            return NotInCluster.Failure;
         }
 
         await exchange.SendJsonAsync(new ClusterIdsModel(id, await FormerClusters.ReadAsync(service)), ApiJson.Default.ClusterIdsModel);

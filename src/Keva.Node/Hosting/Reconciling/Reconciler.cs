@@ -45,7 +45,7 @@ internal sealed class Reconciler(ReconcilerSetup setup)
         SurveyBackups = setup.SurveyBackups,
         BuildBackup = setup.BuildBackup,
         NewId = setup.NewId,
-        Restart = setup.Restart,
+        CanRestart = setup.Restart is not null,
     });
 
     public async Task RunAsync(CancellationToken stop)
@@ -98,7 +98,11 @@ internal sealed class Reconciler(ReconcilerSetup setup)
         }
         else
         {
-            await Recovery.ContinueAsync(desired, expected, stop);
+            var needsRestart = await Recovery.ContinueAsync(desired, expected, stop);
+            if (needsRestart)
+            {
+                setup.Restart!();
+            }
         }
 
         var difference = members is null || view.Leader.IsNone ? null : await members.CheckAsync(desired.Members, leads);

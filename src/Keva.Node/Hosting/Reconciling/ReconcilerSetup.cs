@@ -36,6 +36,6 @@ internal sealed record ReconcilerSetup(
     /// <inheritdoc cref="RecoverySetup.NewId"/>
     public required Func<ulong> NewId { get; init; }
 
-    /// <inheritdoc cref="RecoverySetup.Restart"/>
+    /// <inheritdoc cref="NodePorts.Restart"/>
     public required Action? Restart { get; init; }
 }

@@ -37,6 +37,6 @@ internal sealed record RecoverySetup(ClusterViewHolder Views, IReadOnlyActorRegi
     /// <summary>Returns a random number other than zero.</summary>
     public required Func<ulong> NewId { get; init; }
 
-    /// <summary>Stops the node, and starts it again. Null if the node's host cannot do that.</summary>
-    public required Action? Restart { get; init; }
+    /// <summary>Whether the node's host can stop the node, and start it again. A step in the directory needs that.</summary>
+    public required bool CanRestart { get; init; }
 }

@@ -53,11 +53,12 @@ internal sealed class UnattendedRecovery
     /// <summary>Call this regularly, on every node.</summary>
     /// <param name="expected">The founders and the desired members; empty if the node has no desired state.</param>
     /// <param name="stop">Cancelled when the node stops. It then begins no step.</param>
-    public async Task ContinueAsync(DesiredState desired, IReadOnlyList<string> expected, CancellationToken stop)
+    /// <returns>Whether this call has noted a step in the directory. The caller must then restart the node.</returns>
+    public async Task<bool> ContinueAsync(DesiredState desired, IReadOnlyList<string> expected, CancellationToken stop)
     {
         if (isRestarting)
         {
-            return;
+            return false;
         }
 
         if (!views.Current.Leader.IsNone)
@@ -66,13 +67,13 @@ internal sealed class UnattendedRecovery
             verdicts = default;
             losses.Withdraw();
             Finding = await completion.ContinueAsync(desired, expected);
-            return;
+            return false;
         }
 
         var isOverdue = !setup.Identities.Current.IsFormed || setup.Clock.GetElapsedTime(ledAt) >= LeaderTimeout;
-        if (!isOverdue || setup.Restart is not { } restart)
+        if (!isOverdue || !setup.CanRestart)
         {
-            return;
+            return false;
         }
 
         if (await FindStepAsync(desired, expected) is { } step && !stop.IsCancellationRequested)
@@ -80,8 +81,9 @@ internal sealed class UnattendedRecovery
             RecoveryLog.StepChosen(setup.Logger, RecoveryAdvice.Describe(step));
             setup.Directory.WriteStep(StepFile.Encode(step));
             isRestarting = true;
-            restart();
         }
+
+        return isRestarting;
     }
 
     /// <summary>Call this instead if the node has no leader, and cannot read its desired state. No node then recovers or founds.</summary>

@@ -433,7 +433,7 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
 
     private ClientPort CreateFront(NodeParts parts)
     {
-        port = new ClientPort(cluster, cluster.ServesHttp ? new SimulatedFront(cluster, this, settings, parts.Services) : null);
+        port = new ClientPort(cluster, cluster.ServesHttp ? new SimulatedFront(cluster, this, settings, parts.Layer) : null);
         return port;
     }
 

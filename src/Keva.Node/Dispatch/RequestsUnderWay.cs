@@ -5,7 +5,7 @@ namespace Keva.Node.Dispatch;
 /// request, because waking another thread takes longer than running a stage. If there are many, each stage handles a batch of requests, and
 /// the stages run in parallel on different threads.
 /// </summary>
-internal sealed class RequestsUnderWay
+internal sealed class RequestsUnderWay(TimeProvider clock)
 {
     private const int LowLoadLimit = 4;
 
@@ -13,18 +13,18 @@ internal sealed class RequestsUnderWay
     // by one. So a low count means low load only if the count stays low for this long.
     private const long CooldownMilliseconds = 20;
 
+    private readonly long cooldown = clock.TimestampFrequency * CooldownMilliseconds / 1000;
     private int count;
-    private long lastHighLoad = long.MinValue / 2;
+    private long highLoadUntil = long.MinValue;
 
     /// <summary>Whether only a few requests are in progress, and the count has been this low for a while.</summary>
-    internal bool IsLowLoad =>
-        Volatile.Read(ref count) <= LowLoadLimit && Environment.TickCount64 - Volatile.Read(ref lastHighLoad) > CooldownMilliseconds;
+    internal bool IsLowLoad => Volatile.Read(ref count) <= LowLoadLimit && clock.GetTimestamp() > Volatile.Read(ref highLoadUntil);
 
     internal void Begin()
     {
         if (Interlocked.Increment(ref count) > LowLoadLimit)
         {
-            Volatile.Write(ref lastHighLoad, Environment.TickCount64);
+            Volatile.Write(ref highLoadUntil, clock.GetTimestamp() + cooldown);
         }
     }
 

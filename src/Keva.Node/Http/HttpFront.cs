@@ -26,21 +26,29 @@ internal static class HttpFront
         Func<IBackupFiles?> backups,
         ILoggerFactory loggers)
     {
-        var requests = new RequestsUnderWay();
+        var setup = Connect(options, layer, access);
+        HttpRoute[] routes =
+        [
+            .. CreateRoutes(setup.Services, access, telemetry, loggers.CreateLogger("Keva")),
+            .. new BackupFilesEndpoint(backups, layer.BackupFileRelay).Routes,
+            .. new HistoryEndpoint(options).Routes,
+            .. new UsageEndpoint(layer.UsageSurvey, layer.FolderSurvey).Routes,
+        ];
+        return new KevaHttpServer(
+            setup with { MoreRoutes = routes, Metrics = telemetry.Requests, Admission = new AdmissionGuard(admission) }, loggers);
+    }
+
+    /// <summary>Connects the routes for keys with a node's services and its tokens. The simulator does that without a web server.</summary>
+    public static HttpApplicationSetup Connect(KevaHttpOptions options, ServiceLayer layer, AccessControl access)
+    {
+        var requests = new RequestsUnderWay(layer.Services.Clock);
         var routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
         var services = layer.ForNonBlockingFront(requests) with { Routing = routing };
         var guard = new AccessGuard(services, access.Registry, access.State, access.Anonymous, options.Settings.LeaderWait, access.Logger)
         {
             IsBlank = () => services.Operations.Views.IsBlank,
         };
-        HttpRoute[] routes =
-        [
-            .. CreateRoutes(services, access, telemetry, loggers.CreateLogger("Keva")),
-            .. new BackupFilesEndpoint(backups, layer.BackupFileRelay).Routes,
-            .. new HistoryEndpoint(options).Routes,
-            .. new UsageEndpoint(layer.UsageSurvey, layer.FolderSurvey).Routes,
-        ];
-        return new KevaHttpServer(options, services, loggers, routes, telemetry.Requests, requests, guard, new AdmissionGuard(admission));
+        return new HttpApplicationSetup(options, services, requests) { Guard = guard };
     }
 
     private static HttpRoute[] CreateRoutes(NodeServices services, AccessControl access, NodeTelemetry telemetry, ILogger logger)

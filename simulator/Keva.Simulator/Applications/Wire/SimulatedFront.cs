@@ -1,9 +1,8 @@
 using System.Globalization;
-using Keva.Node.Dispatch;
 using Keva.Node.Hosting.Settings;
+using Keva.Node.Http;
 using Keva.Node.Http.Routes.Placement;
 using Keva.Node.Http.Server;
-using Keva.Node.Memory.Usage;
 using Keva.Node.Services;
 using Keva.Node.Services.Access;
 using Keva.Simulator.Actors;
@@ -21,27 +20,18 @@ internal sealed class SimulatedFront
     private readonly CancellationTokenSource closing = new();
     private readonly List<ServedRequest> open = [];
 
-    public SimulatedFront(SimulatedCluster cluster, SimulatedProcess process, NodeSettings settings, NodeServices services)
+    public SimulatedFront(SimulatedCluster cluster, SimulatedProcess process, NodeSettings settings, ServiceLayer layer)
     {
         (Cluster, this.process) = (cluster, process);
-        var options = HttpOptionsFactory.Create(settings, certificates: null);
+        var services = layer.Services;
         var access = new AccessControl(
             new AccessState(process.Machine.Files), settings.Security, services.Keys, services.Clock, cluster.Logger);
-        var guard = new AccessGuard(services, access.Registry, access.State, access.Anonymous, settings.Http.LeaderWait, access.Logger)
-        {
-            IsBlank = () => process.Views.IsBlank,
-        };
         var spread = new SpreadEndpoint(services.Operations.Directory, services.Operations.Views, services.Operations.Layouts);
-        application = new KevaHttpApplication(
-            new HttpRouter(options, services, [spread.Route], cluster.Logger, guard),
-            new(services.Keys, () => closing.IsCancellationRequested),
-            services.Usage,
-            services.Usage.Callers.Share(Resource.RequestBytes, settings.Http.MaxQueuedBytes, reserve: 0),
-            new(settings.Http.MaxQueuedBytes),
-            metrics: null,
-            new RequestsUnderWay(),
-            cluster.Logger,
-            closing.Token);
+        var setup = HttpFront.Connect(HttpOptionsFactory.Create(settings, certificates: null), layer, access) with
+        {
+            MoreRoutes = [spread.Route],
+        };
+        application = setup.CreateApplication(cluster.Logger, () => closing.IsCancellationRequested, closing.Token);
         cluster.WhenEnded(process, () => open.ForEach(request => request.Reset()));
     }
 

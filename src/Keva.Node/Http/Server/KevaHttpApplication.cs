@@ -29,6 +29,12 @@ internal sealed class KevaHttpApplication(
     // After this many requests on one connection, yield the thread so that the thread pool's other work can run.
     private const int MaxRequestsInARow = 64;
 
+    /// <summary>All paths that the application serves, and their methods.</summary>
+    public IEnumerable<(string Path, string Allow)> ServedRoutes => router.ServedRoutes;
+
+    /// <summary>Limits the requests that are in memory.</summary>
+    public SharedLimit RequestBytes => quota;
+
     public HttpExchange CreateContext(IFeatureCollection contextFeatures)
     {
         var exchange = contextFeatures is IHostContextContainer<HttpExchange> connection

@@ -1,12 +1,8 @@
 using System.Net.Sockets;
 using Keva.Node.Base.Network;
-using Keva.Node.Dispatch;
-using Keva.Node.Http.Answers;
 using Keva.Node.Http.Connections;
 using Keva.Node.Memory.Usage;
-using Keva.Node.Services;
 using Keva.Node.Services.Locks;
-using Keva.Node.Telemetry.Measuring;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
@@ -20,8 +16,6 @@ namespace Keva.Node.Http.Server;
 /// </summary>
 internal sealed class KevaHttpServer : IAsyncDisposable
 {
-    private const long MaxReserveBytes = 4 << 20;
-
     private readonly KevaHttpOptions options;
     private readonly KestrelServerOptions kestrelOptions;
     private readonly KestrelServer kestrel;
@@ -36,27 +30,15 @@ internal sealed class KevaHttpServer : IAsyncDisposable
     private readonly CancellationTokenSource closing = new();
     private bool hasEnded;
 
-    /// <param name="moreRoutes">Routes besides those for keys. No two routes may have the same path.</param>
-    /// <param name="metrics">Receives the metrics of requests; null for no metrics.</param>
-    /// <param name="requests">Counts the requests in progress, so that other classes can tell whether the load is low.</param>
-    /// <param name="guard">Decides who may send which request; null to allow all requests.</param>
-    /// <param name="admission">Decides who may use the port; null to admit everybody.</param>
     /// <exception cref="ArgumentException">A setting is out of range, or two routes have the same path.</exception>
-    internal KevaHttpServer(
-        KevaHttpOptions options,
-        NodeServices services,
-        ILoggerFactory loggerFactory,
-        IEnumerable<HttpRoute>? moreRoutes = null,
-        RequestMetrics? metrics = null,
-        RequestsUnderWay? requests = null,
-        AccessGuard? guard = null,
-        AdmissionGuard? admission = null)
+    internal KevaHttpServer(HttpApplicationSetup setup, ILoggerFactory loggerFactory)
     {
+        options = setup.Options;
         options.Validate();
-        this.options = options;
+        var services = setup.Services;
         logger = loggerFactory.CreateLogger("Keva.Http");
         var callers = services.Usage.Callers;
-        connections = new UserConnections(options.Settings.MaxConnections, FileDescriptors.Limit, callers, loggerFactory, metrics);
+        connections = new UserConnections(options.Settings.MaxConnections, FileDescriptors.Limit, callers, loggerFactory, setup.Metrics);
         var tls = options.Certificates is { } certificates
             ? new UserTls(
                 certificates, (connection, reason) => connections.Refuse(connection.RemoteEndPoint, reason), () => services.View.SelfName)
@@ -67,21 +49,9 @@ internal sealed class KevaHttpServer : IAsyncDisposable
             : null;
         kestrelOptions = CreateKestrelOptions(options, tls);
         kestrel = new KestrelServer(Options.Create(kestrelOptions), connections, loggerFactory);
-        var router = new HttpRouter(options, services, moreRoutes ?? [], logger, guard, admission);
-        ServedRoutes = [.. router.ServedRoutes];
+        application = setup.CreateApplication(logger, () => connections.AreClosing, closing.Token);
+        ServedRoutes = [.. application.ServedRoutes];
         locks = services.LockRequests;
-        var maxQueuedBytes = options.Settings.MaxQueuedBytes;
-        RequestBytes = callers.Share(Resource.RequestBytes, maxQueuedBytes, Math.Min(maxQueuedBytes / 8, MaxReserveBytes));
-        application = new KevaHttpApplication(
-            router,
-            new NodeHeaders(services.Keys, () => connections.AreClosing),
-            services.Usage,
-            RequestBytes,
-            new BodySender(options.UnreadAnswerBytes ?? options.Settings.MaxQueuedBytes),
-            metrics,
-            requests ?? new RequestsUnderWay(),
-            logger,
-            closing.Token);
     }
 
     /// <summary>The URLs at which the server listens; empty before the start.</summary>
@@ -93,7 +63,7 @@ internal sealed class KevaHttpServer : IAsyncDisposable
     internal UserConnections Connections => connections;
 
     /// <summary>Limits the requests that are in memory.</summary>
-    internal SharedLimit RequestBytes { get; }
+    internal SharedLimit RequestBytes => application.RequestBytes;
 
     /// <summary>Binds the addresses and starts to serve requests.</summary>
     /// <exception cref="IOException">An address cannot be bound. The message names the address and the reason.</exception>

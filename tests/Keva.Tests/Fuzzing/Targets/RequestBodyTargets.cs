@@ -74,7 +74,7 @@ internal static class RequestBodyTargets
         var usage = new NodeUsage(TimeProvider.System);
         var quota = usage.Callers.Share(Resource.RequestBytes, QuotaBytes, reserve: 0);
         var reader = new ScriptedPipeReader(body, chunkBytes: 1 + input[1] * 13, ending);
-        var exchange = new HttpExchange(usage, quota, new BodySender(1000), new RequestsUnderWay());
+        var exchange = new HttpExchange(usage, quota, new BodySender(1000), new RequestsUnderWay(TimeProvider.System));
         exchange.Begin(Features(reader, hasLength ? body.Length : null));
         BodyOutcome outcome;
         using (meter.Measure())

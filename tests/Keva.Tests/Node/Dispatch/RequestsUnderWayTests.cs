@@ -13,7 +13,7 @@ public sealed class RequestsUnderWayTests
     [Fact]
     public void The_load_counts_as_low_again_after_a_burst_of_requests_ends()
     {
-        var requests = new RequestsUnderWay();
+        var requests = new RequestsUnderWay(TimeProvider.System);
         requests.Begin();
         Assert.True(requests.IsLowLoad);
 
@@ -34,7 +34,7 @@ public sealed class RequestsUnderWayTests
     [Fact]
     public void Streaming_responses_do_not_count_as_requests_in_flight()
     {
-        var requests = new RequestsUnderWay();
+        var requests = new RequestsUnderWay(TimeProvider.System);
         var usage = new NodeUsage(TimeProvider.System);
         var quota = usage.Callers.Share(Resource.RequestBytes, 1000, reserve: 0);
         var exchanges = Enumerable.Range(0, 10).Select(_ => new HttpExchange(usage, quota, new BodySender(1000), requests))

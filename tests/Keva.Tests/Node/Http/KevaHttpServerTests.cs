@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Keva.Node.Dispatch;
 using Keva.Node.Http.Server;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -92,8 +93,7 @@ public sealed class KevaHttpServerTests
                      (good with { Settings = good.Settings with { MaxQueuedBytes = 1000 } }, "MaxQueuedBytes"),
                  })
         {
-            var error = Assert.Throws<ArgumentException>(() =>
-                new KevaHttpServer(bad, TestGateway.ServicesOver(new ScriptedKeyValueService()), NullLoggerFactory.Instance));
+            var error = Assert.Throws<ArgumentException>(() => new KevaHttpServer(SetupFor(bad), NullLoggerFactory.Instance));
             Assert.Contains(name, error.Message, StringComparison.Ordinal);
         }
     }
@@ -184,12 +184,15 @@ public sealed class KevaHttpServerTests
 
         Assert.Equal((200, "up 1\n", "text/plain"), (get.Status, get.Text, get.Headers["content-type"]));
         Assert.Equal((405, "GET, HEAD"), (post.Status, post.Headers["allow"]));
-        Assert.Throws<ArgumentException>(() => new KevaHttpServer(
-            TestGateway.OptionsFor("127.0.0.1", 0),
-            TestGateway.ServicesOver(new ScriptedKeyValueService()),
-            NullLoggerFactory.Instance,
-            [new HttpRoute("/v1/cluster", RouteAccess.Clients, ("GET", _ => ValueTask.CompletedTask))]));
+        var clashing = SetupFor(TestGateway.OptionsFor("127.0.0.1", 0)) with
+        {
+            MoreRoutes = [new HttpRoute("/v1/cluster", RouteAccess.Clients, ("GET", _ => ValueTask.CompletedTask))],
+        };
+        Assert.Throws<ArgumentException>(() => new KevaHttpServer(clashing, NullLoggerFactory.Instance));
     }
+
+    private static HttpApplicationSetup SetupFor(KevaHttpOptions options) =>
+        new(options, TestGateway.ServicesOver(new ScriptedKeyValueService()), new RequestsUnderWay(TimeProvider.System));
 
     // If another test starts a program, the new process holds a copy of every socket for a moment. So a port may close a little late.
     private static Task WaitUntilClosedAsync(int port) => Services.Access.GuardedNode.UntilAsync(async () =>
@@ -207,5 +210,5 @@ public sealed class KevaHttpServerTests
     });
 
     private static KevaHttpServer Create(string host, int port) =>
-        new(TestGateway.OptionsFor(host, port), TestGateway.ServicesOver(new ScriptedKeyValueService()), NullLoggerFactory.Instance);
+        new(SetupFor(TestGateway.OptionsFor(host, port)), NullLoggerFactory.Instance);
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Keva.Node.Configuration;
 using Keva.Node.Contracts;
+using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Http.Server;
@@ -60,7 +61,13 @@ internal sealed class TestGateway : IAsyncDisposable
         options = configure?.Invoke(options) ?? options;
         var routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
         var services = ServicesOver(service) with { Routing = routing };
-        var server = new KevaHttpServer(options, services, factory, moreRoutes, metrics, guard: guard?.Invoke(service, services));
+        var setup = new HttpApplicationSetup(options, services, new RequestsUnderWay(TimeProvider.System))
+        {
+            MoreRoutes = moreRoutes ?? [],
+            Metrics = metrics,
+            Guard = guard?.Invoke(service, services),
+        };
+        var server = new KevaHttpServer(setup, factory);
         await server.StartAsync();
         return new TestGateway(server, service, log, factory) { LockRequests = services.LockRequests, Usage = services.Usage };
     }

@@ -3,6 +3,7 @@ using Keva.Api;
 using Keva.Node.Backups.Copies;
 using Keva.Node.Backups.Files;
 using Keva.Node.Backups.Moments;
+using Keva.Node.Recovery.Repairs;
 using Keva.Node.Routing;
 using Keva.Simulator.Actors;
 using Keva.Simulator.Faults;
@@ -252,8 +253,7 @@ internal sealed class BackupRun
         cluster.World.Execute(() => cluster.Start(members[0]));
         cluster.World.AdvanceBy(TimeSpan.FromSeconds(8));
         terminal.Await("a node leads", () => cluster.Running.Any(process => process.IsLeader));
-        terminal.Change(cluster.Running.First(process => process.IsLeader), "rebuild the space", async services =>
-            (await services.Recovery.RebuildAsync(SpaceName, isDryRun: false, mayBeEmpty: false)).Failure);
+        terminal.TryTake(new RepairStep.Rebuild(SpacePrefix), cluster.Running.First(process => process.IsLeader));
         cluster.World.Execute(() => Array.ForEach(members, cluster.Start));
         terminal.Await("all nodes are ready", nodes.AreAllReady);
     }

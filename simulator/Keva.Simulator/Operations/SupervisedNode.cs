@@ -1,5 +1,6 @@
 using System.Text;
 using Keva.Node.Membership.Stops;
+using Keva.Node.Recovery.Repairs;
 using Keva.Simulator.World;
 
 namespace Keva.Simulator.Operations;
@@ -18,7 +19,7 @@ internal class SupervisedNode : ISupervisor
     {
         this.cluster = cluster;
         this.machine = machine;
-        Volumes = new PodVolumes(cluster, machine);
+        Volumes = new PodVolumes(cluster);
         machine.Supervisor = this;
         machine.BackupVolume = Volumes;
     }
@@ -56,6 +57,7 @@ internal class SupervisedNode : ISupervisor
     /// <summary>Runs <c>keva cluster await-stop</c>, and then stops the node.</summary>
     public void Terminate(StopKind request = StopKind.Termination)
     {
+        machine.Start?.Kill();
         terminating = machine.Process;
         kind = request;
     }
@@ -93,6 +95,10 @@ internal class SupervisedNode : ISupervisor
         mounted = DesiredState;
     }
 
+    void ISupervisor.OnStepBegun(SimulatedStart start) => Volumes.MaybeInterrupt(start);
+
+    void ISupervisor.OnStepTaken(RepairStep.InDirectory step) => Volumes.Steps.Add(step);
+
     byte[] ISupervisor.ReadDesiredState() => Encoding.UTF8.GetBytes(mounted);
 
     void ISupervisor.Restart(SimulatedProcess process)
@@ -101,19 +107,8 @@ internal class SupervisedNode : ISupervisor
         cluster.Guard(() => Rules.Rule.Require(!cluster.ChecksRules, "no recovery without a loss", $"{process} stops for a step"));
         IsRecovering = true;
         cluster.Stop(machine);
-        cluster.WhenEnded(process, FinishStep);
-
-        void FinishStep() => Volumes.FinishStep(process.Host.TimeProvider, () =>
-        {
-            if (Volumes.Directory.ReadStep() is null)
-            {
-                cluster.After(cluster.FeatureRandom.Between(TimeSpan.Zero, TimeSpan.FromSeconds(15)), () => IsRecovering = false);
-            }
-            else
-            {
-                cluster.After(TimeSpan.FromSeconds(1), FinishStep);
-            }
-        });
+        var delay = cluster.FeatureRandom.Between(TimeSpan.Zero, TimeSpan.FromSeconds(15));
+        cluster.WhenEnded(process, () => cluster.After(delay, () => IsRecovering = false));
     }
 
     private void OnPermit(SimulatedProcess process, StopAnswer permit)

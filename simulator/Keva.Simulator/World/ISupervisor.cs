@@ -1,3 +1,5 @@
+using Keva.Node.Recovery.Repairs;
+
 namespace Keva.Simulator.World;
 
 /// <summary>What the keva program and its orchestrator give to a node. A machine without a supervisor is like an embedded node.</summary>
@@ -6,8 +8,13 @@ internal interface ISupervisor
     /// <summary>Called before each process of the machine starts.</summary>
     void OnStarting();
 
+    /// <summary>A start has found a pending step, and waits for the disk.</summary>
+    void OnStepBegun(SimulatedStart start);
+
+    void OnStepTaken(RepairStep.InDirectory step);
+
     byte[] ReadDesiredState();
 
-    /// <summary>Stops the process, finishes its pending step, and starts the node again.</summary>
+    /// <summary>Stops the process, and starts the node again.</summary>
     void Restart(SimulatedProcess process);
 }

@@ -230,11 +230,14 @@ internal sealed class SimulatedCluster
     /// <summary>Starts the node of a machine, unless it is running.</summary>
     public void Start(SimulatedMachine machine)
     {
-        if (machine.IsRunning)
+        if (!machine.IsRunning && machine.Start is null)
         {
-            return;
+            new SimulatedStart(this, machine, () => Launch(machine)).Begin();
         }
+    }
 
+    private void Launch(SimulatedMachine machine)
+    {
         if (machine.Incarnations > 0 && machine.Checkpoint.Metadata is { } checkpoint && machine.Journal.RowCount > 0)
         {
             Situations.Count(
@@ -251,6 +254,7 @@ internal sealed class SimulatedCluster
     /// <summary>Ends the process at once, like <c>kill -9</c> or a power failure.</summary>
     public void Crash(SimulatedMachine machine)
     {
+        machine.Start?.Kill();
         if (machine.Process is not { } process)
         {
             return;
@@ -274,6 +278,8 @@ internal sealed class SimulatedCluster
 
     public void Stop(SimulatedMachine machine)
     {
+        // The program does not wait for the end of a step.
+        machine.Start?.Kill();
         if (machine.Process is { IsStopping: false } process)
         {
             Log($"{process} is stopped");

@@ -54,6 +54,9 @@ internal sealed class SimulatedMachine(int number, DiskPlan plan, SeededRandom r
 
     public SimulatedProcess? Process { get; set; }
 
+    /// <summary>The start that is taking a step of a recovery, before the node runs; otherwise null.</summary>
+    public SimulatedStart? Start { get; set; }
+
     /// <summary>Null if nothing runs the node as the keva program would.</summary>
     public ISupervisor? Supervisor { get; set; }
 

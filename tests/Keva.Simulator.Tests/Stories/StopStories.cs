@@ -1,4 +1,5 @@
 using Keva.Node.Contracts;
+using Keva.Node.Gateway;
 using Keva.Node.Membership.Stops;
 using Keva.Raft.Messages;
 using Keva.Simulator.Tests.Scripting;
@@ -70,6 +71,31 @@ public sealed class StopStories
         cluster.Wait(TimeSpan.FromSeconds(1));
         Assert.All(cluster.Nodes, node => Assert.Equal(3, MayStop(node).Length));
         Assert.True(Ask(cluster.AllBut(holder)[0]).IsGranted);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_cancellation_leaves_no_permit_whenever_it_meets_a_request(bool terminates) => Story.Run(cluster =>
+    {
+        cluster.WaitUntil("any node may stop", () => cluster.Nodes.All(one => MayStop(one).Length == 3));
+        var kind = terminates ? StopKind.Termination : StopKind.Restart;
+        var node = cluster.Follower;
+        node.Machine.Journal.MaximumLatency = TimeSpan.FromMilliseconds(100);
+        node.Machine.Journal.MinimumLatency = node.Machine.Journal.MaximumLatency;
+        for (var delay = 0; delay < 800; delay += 40)
+        {
+            cluster.Do(() => node.Process.TryOperate(operations => operations.Stops.AskAsync(kind), _ => { }));
+            cluster.Wait(TimeSpan.FromMilliseconds(delay));
+
+            node.Operate("the cancellation", operations => operations.Stops.ReturnAsync());
+
+            cluster.Wait(TimeSpan.FromSeconds(2));
+            var records = node.Call("the records", all => MemberRecords.ReadAsync(all.Operations.Main, ReadConsistency.Linearizable))!;
+            Assert.Null(records.Holder);
+            Assert.Empty(records.Intents);
+            Assert.Empty(cluster.Leader.View.Health.Stopping);
+        }
     });
 
     [Fact]

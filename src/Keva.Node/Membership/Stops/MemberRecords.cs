@@ -99,14 +99,18 @@ internal sealed record MemberRecords(string? Holder, long PermitRevision, IReadO
     /// <summary>Deletes the member's intent and its permit. Returns null if the member has neither.</summary>
     public Transaction? ToWithdraw(string member)
     {
-        var deleteIntent = TransactionStep.Delete(KeyOf(member));
         if (Holder == member)
         {
-            return new Transaction([IsPermitUnchanged()], [TransactionStep.Delete(SystemKeys.StopPermit), deleteIntent], [deleteIntent]);
+            return ToDeleteBoth(member, IsPermitUnchanged());
         }
 
-        return IntentOf(member) is null ? null : Transaction.Of(deleteIntent);
+        return IntentOf(member) is null ? null : Transaction.Of(TransactionStep.Delete(KeyOf(member)));
     }
+
+    /// <summary>Like <see cref="ToWithdraw"/>, but also deletes a permit that the member has got since these records were read.</summary>
+    public Transaction? ToCancel(string member) => Holder == member || IntentOf(member) is not null
+        ? ToDeleteBoth(member, Condition.ValueIs(SystemKeys.StopPermit, Encoding.UTF8.GetBytes(member)))
+        : null;
 
     /// <summary>Fails if another node has written a number meanwhile.</summary>
     public Transaction ToDesire(int members)
@@ -117,6 +121,12 @@ internal sealed record MemberRecords(string? Holder, long PermitRevision, IReadO
     }
 
     private static byte[] KeyOf(string member) => [.. SystemKeys.StopIntents.Span, .. Encoding.UTF8.GetBytes(member)];
+
+    private static Transaction ToDeleteBoth(string member, Condition hasPermit)
+    {
+        var deleteIntent = TransactionStep.Delete(KeyOf(member));
+        return new Transaction([hasPermit], [TransactionStep.Delete(SystemKeys.StopPermit), deleteIntent], [deleteIntent]);
+    }
 
     private static MemberIntent ReadIntent(ListedKey record) => new(
         Encoding.UTF8.GetString(record.Key.Span[SystemKeys.StopIntents.Length..]),

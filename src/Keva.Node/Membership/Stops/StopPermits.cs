@@ -8,6 +8,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Group;
 using Keva.Node.Routing;
 using Keva.Raft.Messages;
+using Keva.Store.Commands;
 
 namespace Keva.Node.Membership.Stops;
 
@@ -33,6 +34,11 @@ internal sealed class StopPermits(
     // A disk that takes longer to store the answer counts as stalled.
     private static readonly TimeSpan MaxAnswerDelay = TimeSpan.FromSeconds(8);
 
+    private readonly Lock gate = new();
+
+    // The latest requests of supervisors. Guarded by the gate.
+    private readonly List<Task> requests = [];
+
     private volatile StopWait? wait;
     private volatile OpenIntent? unanswered;
     private volatile Refusal? lastRefusal;
@@ -47,23 +53,16 @@ internal sealed class StopPermits(
     private TimeSpan Now => clock.GetElapsedTime(0);
 
     /// <summary>Asks once, for a supervisor. The supervisor repeats its request until the node may stop.</summary>
-    public async Task<StopAnswer> AskAsync(StopKind kind)
+    public Task<StopAnswer> AskAsync(StopKind kind)
     {
-        wasAsked = true;
-        var answer = kind == StopKind.Restart ? await AskLeaderAsync(new StopIntent(kind, TimeSpan.Zero)) : await TerminateAsync(kind);
-        if (answer.Outcome == StopOutcome.Unanswered && NeedsNoPermit())
+        var request = RequestAsync(kind);
+        lock (gate)
         {
-            answer = new StopAnswer(
-                StopOutcome.Stop, $"the disk of {views.Current.SelfName} takes no writes, and the cluster serves without it");
+            requests.RemoveAll(earlier => earlier.IsCompleted);
+            requests.Add(request);
         }
 
-        if (answer.IsGranted || answer.Outcome == StopOutcome.AwaitRemoval)
-        {
-            Announce();
-        }
-
-        lastRefusal = answer.IsGranted ? null : new Refusal(answer.Reason, Now);
-        return answer;
+        return request;
     }
 
     /// <summary>From now on, status counts this node as gone, and a learner may take over its vote.</summary>
@@ -90,12 +89,14 @@ internal sealed class StopPermits(
             return true;
         }
 
-        return records is not null && await WithdrawAsync(records) is null;
+        return records is not null && await WriteAsync(records.ToWithdraw(views.Current.SelfName)) is null;
     }
 
     /// <summary>The node will not stop after all.</summary>
     public async Task<KevaFailure?> ReturnAsync()
     {
+        // A request that is under way would otherwise take the permit, and announce the stop, after the cancellation.
+        await WhenRequestsEnd();
         wait = null;
         unanswered = null;
         lastRefusal = null;
@@ -106,7 +107,34 @@ internal sealed class StopPermits(
             return new KevaFailure(KevaError.NoLeader, "The cluster does not answer. The permit expires within a minute.");
         }
 
-        return await WithdrawAsync(records);
+        return await WriteAsync(records.ToCancel(views.Current.SelfName));
+    }
+
+    private async Task<StopAnswer> RequestAsync(StopKind kind)
+    {
+        wasAsked = true;
+        var answer = kind == StopKind.Restart ? await AskLeaderAsync(new StopIntent(kind, TimeSpan.Zero)) : await TerminateAsync(kind);
+        if (answer.Outcome == StopOutcome.Unanswered && NeedsNoPermit())
+        {
+            answer = new StopAnswer(
+                StopOutcome.Stop, $"the disk of {views.Current.SelfName} takes no writes, and the cluster serves without it");
+        }
+
+        if (answer.IsGranted || answer.Outcome == StopOutcome.AwaitRemoval)
+        {
+            Announce();
+        }
+
+        lastRefusal = answer.IsGranted ? null : new Refusal(answer.Reason, Now);
+        return answer;
+    }
+
+    private Task WhenRequestsEnd()
+    {
+        lock (gate)
+        {
+            return Task.WhenAll(requests);
+        }
     }
 
     // A node that has not entered a cluster has nobody to tell.
@@ -188,8 +216,7 @@ internal sealed class StopPermits(
             .Any(member => member.Id == view.Self && member.Standing is MemberStanding.DiskFull or MemberStanding.DiskStalls);
     }
 
-    private async Task<KevaFailure?> WithdrawAsync(MemberRecords records) =>
-        records.ToWithdraw(views.Current.SelfName) is { } change ? (await main.TransactAsync(change)).Error : null;
+    private async Task<KevaFailure?> WriteAsync(Transaction? change) => change is null ? null : (await main.TransactAsync(change)).Error;
 
     private sealed record OpenIntent(StopKind Kind, TimeSpan WrittenAt);
 

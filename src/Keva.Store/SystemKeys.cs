@@ -91,6 +91,7 @@ internal static class SystemKeys
 
     internal static readonly ReadOnlyMemory<byte> DesiredMembers = new byte[] { Mark, (byte)'r', (byte)'d' };
     internal static readonly ReadOnlyMemory<byte> DesiredMembersAreRecent = new byte[] { Mark, (byte)'r', (byte)'d', (byte)'r' };
+    internal static readonly ReadOnlyMemory<byte> MembersInFiles = new byte[] { Mark, (byte)'r', (byte)'m' };
     internal static readonly ReadOnlyMemory<byte> StopIntents = new byte[] { Mark, (byte)'r', (byte)'i' };
     internal static readonly ReadOnlyMemory<byte> StopPermit = new byte[] { Mark, (byte)'r', (byte)'s' };
     internal static readonly ReadOnlyMemory<byte> VoteOrder = new byte[] { Mark, (byte)'r', (byte)'v' };

@@ -1,3 +1,4 @@
+using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Node.Membership.Stops;
 using Keva.Simulator.Tests.Scripting;
@@ -134,6 +135,30 @@ public sealed class ScalingStories
         Assert.Equal(5, set.First.View.Health.Members.Count);
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Files_that_differ_for_good_settle_on_the_higher_number_and_are_named(bool restarts) => StatefulSet.Run(5, set =>
+    {
+        set.Pods[1].DesiredState = "members = 3";
+        set.WaitForWarning("members = 3 on n2, and members = 5 on n1, n3, n4 and n5");
+        var settled = ReadDesired(set);
+        Assert.Equal(5, settled.Count);
+
+        if (restarts)
+        {
+            set.Pods[1].Node.Crash();
+            set.Cluster.WaitUntil("n2 has restarted", () => set.Pods[1].IsAvailable);
+        }
+
+        set.Pods[4].HeldUntil = TimeSpan.MaxValue;
+        set.Cluster.CrashAndDetect(set.Pods[4].Node);
+        set.Cluster.Wait(2 * DesiredMembers.FileDelay);
+
+        Assert.Equal(settled.Revision, ReadDesired(set).Revision);
+        Assert.Equal(5, set.First.View.Health.Members.Count);
+    });
+
     [Fact]
     public void A_leader_that_never_learns_that_it_is_surplus_is_removed() => StatefulSet.Run(3, set =>
     {
@@ -253,6 +278,9 @@ public sealed class ScalingStories
 
         Assert.Equal(5, set.First.View.Members.Count);
     });
+
+    private static DesiredMembers ReadDesired(StatefulSet set) =>
+        set.First.Call("the records", all => MemberRecords.ReadAsync(all.Operations.Main, ReadConsistency.Linearizable))!.Desired!;
 
     // Only the new pods get the new file.
     private static void GrowWithOldFiles(StatefulSet set, int replicas)

@@ -10,7 +10,7 @@ using Keva.Node.Telemetry.Warnings;
 
 namespace Keva.Node.Hosting.Reconciling;
 
-/// <summary>Writes the desired number of members into group 0, and warns if the members stay different.</summary>
+/// <summary>Writes the desired number of members into group 0, and warns if the members or the files stay different.</summary>
 internal sealed class MemberCount(ReconcilerSetup setup, NumberedNames names)
 {
     private const string Remedy = "set the number of members in the desired state (with Helm: replicaCount, and not kubectl scale)";
@@ -23,6 +23,9 @@ internal sealed class MemberCount(ReconcilerSetup setup, NumberedNames names)
     private readonly DesiredMembersPolicy policy = new();
     private long agreedAt = setup.Clock.GetTimestamp();
 
+    // Null until the node has been ready.
+    private MemberRecords? lastRecords;
+
     /// <summary>Every node calls this after it has read its file.</summary>
     public async Task PublishAsync(int inFile)
     {
@@ -32,20 +35,34 @@ internal sealed class MemberCount(ReconcilerSetup setup, NumberedNames names)
             return;
         }
 
-        var shouldWrite = policy.ShouldWrite(inFile, records.Desired, setup.Operations.Stops.IsTerminating);
-        if (shouldWrite && !views.Current.Leader.IsNone)
+        lastRecords = records;
+        var view = views.Current;
+        var inLiveFiles = DesiredMembersPolicy.FindLiveFiles(records, view.Health.Members).Select(files => files.Key);
+        var shouldWrite = policy.ShouldWrite(inFile, records.Desired, setup.Operations.Stops.IsTerminating, inLiveFiles);
+        if (view.Leader.IsNone)
+        {
+            return;
+        }
+
+        if (shouldWrite)
         {
             await main.TransactAsync(records.ToDesire(inFile));
         }
+
+        if (!records.InFiles.Contains(KeyValuePair.Create(view.SelfName, inFile)))
+        {
+            await main.TransactAsync(MemberRecords.ToReportFile(view.SelfName, inFile));
+        }
     }
 
-    /// <summary>Returns null unless this node leads, and the members have been different for a while.</summary>
+    /// <summary>Returns null unless this node leads, and the members or the files have been different for a while.</summary>
     public async Task<Finding?> CheckAsync(int wanted, bool leads)
     {
         var view = views.Current;
         var surplus = FindSurplus(view, wanted);
         var missing = FindMissing(view, wanted);
-        if (!leads || surplus.Length + missing.Length == 0)
+        var disagreement = FindDisagreement(view);
+        if (!leads || (surplus.Length + missing.Length == 0 && disagreement is null))
         {
             agreedAt = setup.Clock.GetTimestamp();
         }
@@ -53,6 +70,11 @@ internal sealed class MemberCount(ReconcilerSetup setup, NumberedNames names)
         if (setup.Clock.GetElapsedTime(agreedAt) < Patience)
         {
             return null;
+        }
+
+        if (disagreement is not null)
+        {
+            return disagreement;
         }
 
         var desire = string.Create(CultureInfo.InvariantCulture, $"The desired state has members = {wanted}");
@@ -67,6 +89,21 @@ internal sealed class MemberCount(ReconcilerSetup setup, NumberedNames names)
         return new Finding(
             $"{desire}, but the cluster also has {NameList.Join(surplus)}.",
             last?.Failure?.Message ?? $"The leader removes these members when they stop. To keep them, {Remedy}.");
+    }
+
+    private static string Describe(IGrouping<int, string> files) =>
+        string.Create(CultureInfo.InvariantCulture, $"members = {files.Key} on {NameList.Join(files.Order(StringComparer.Ordinal))}");
+
+    private Finding? FindDisagreement(ClusterView view)
+    {
+        if (lastRecords is null || DesiredMembersPolicy.FindLiveFiles(lastRecords, view.Health.Members) is not { Count: > 1 } files)
+        {
+            return null;
+        }
+
+        return new Finding(
+            $"The desired state has {string.Join(", and ", files.OrderBy(same => same.Key).Select(Describe))}.",
+            $"Give all nodes the same {setup.Membership.DesiredStateFile}. Until then, the number that removes the fewest members counts.");
     }
 
     private string[] FindSurplus(ClusterView view, int wanted) =>

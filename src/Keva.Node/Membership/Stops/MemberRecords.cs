@@ -36,6 +36,9 @@ internal sealed record MemberRecords(string? Holder, long PermitRevision, IReadO
     /// <summary>The members in the order in which they first got a vote.</summary>
     public IReadOnlyList<NodeId> VoteOrder { get; init; } = [];
 
+    /// <summary>The number <c>members</c> that each node has last read in its file, by the node's name.</summary>
+    public IReadOnlyDictionary<string, int> InFiles { get; init; } = new Dictionary<string, int>();
+
     /// <summary>Returns null if the records cannot be read.</summary>
     /// <param name="main">Group 0.</param>
     public static async Task<MemberRecords?> ReadAsync(IKeyStore main, ReadConsistency consistency)
@@ -51,7 +54,7 @@ internal sealed record MemberRecords(string? Holder, long PermitRevision, IReadO
         if (Find(SystemKeys.DesiredMembers) is { } number)
         {
             var isRecent = Find(SystemKeys.DesiredMembersAreRecent) is not null;
-            desired = new DesiredMembers(int.Parse(number.Value.Span, CultureInfo.InvariantCulture), number.ModRevision, isRecent);
+            desired = new DesiredMembers(ReadNumber(number), number.ModRevision, isRecent);
         }
 
         MemberIntent[] intents = [.. keys.Where(key => key.Key.Span.StartsWith(SystemKeys.StopIntents.Span)).Select(ReadIntent)];
@@ -61,6 +64,8 @@ internal sealed record MemberRecords(string? Holder, long PermitRevision, IReadO
         return new MemberRecords(holder, permit?.ModRevision ?? 0, intents, desired)
         {
             VoteOrder = [.. ids.Select(id => new NodeId(BinaryPrimitives.ReadUInt64BigEndian(id)))],
+            InFiles = keys.Where(key => key.Key.Span.StartsWith(SystemKeys.MembersInFiles.Span))
+                .ToDictionary(key => Encoding.UTF8.GetString(key.Key.Span[SystemKeys.MembersInFiles.Length..]), ReadNumber),
         };
 
         ListedKey? Find(ReadOnlyMemory<byte> wanted) =>
@@ -68,6 +73,9 @@ internal sealed record MemberRecords(string? Holder, long PermitRevision, IReadO
     }
 
     public static Transaction ToAsk(string member, StopIntent intent) => Transaction.Of(SetIntent(member, intent));
+
+    public static Transaction ToReportFile(string member, int members) =>
+        Transaction.Of(SetNumber((byte[])[.. SystemKeys.MembersInFiles.Span, .. Encoding.UTF8.GetBytes(member)], members));
 
     public static Transaction ToOrderVotes(IReadOnlyList<NodeId> members)
     {
@@ -116,7 +124,7 @@ internal sealed record MemberRecords(string? Holder, long PermitRevision, IReadO
     public Transaction ToDesire(int members)
     {
         var isUnchanged = Condition.RevisionIs(SystemKeys.DesiredMembers, Desired?.Revision ?? 0);
-        var number = TransactionStep.Set(SystemKeys.DesiredMembers, Encoding.UTF8.GetBytes(members.ToString(CultureInfo.InvariantCulture)));
+        var number = SetNumber(SystemKeys.DesiredMembers, members);
         return new Transaction([isUnchanged], [number, Set(SystemKeys.DesiredMembersAreRecent, [], DesiredMembers.FileDelay)], []);
     }
 
@@ -127,6 +135,11 @@ internal sealed record MemberRecords(string? Holder, long PermitRevision, IReadO
         var deleteIntent = TransactionStep.Delete(KeyOf(member));
         return new Transaction([hasPermit], [TransactionStep.Delete(SystemKeys.StopPermit), deleteIntent], [deleteIntent]);
     }
+
+    private static int ReadNumber(ListedKey record) => int.Parse(record.Value.Span, CultureInfo.InvariantCulture);
+
+    private static TransactionStep SetNumber(ReadOnlyMemory<byte> key, int number) =>
+        TransactionStep.Set(key, Encoding.UTF8.GetBytes(number.ToString(CultureInfo.InvariantCulture)));
 
     private static MemberIntent ReadIntent(ListedKey record) => new(
         Encoding.UTF8.GetString(record.Key.Span[SystemKeys.StopIntents.Length..]),

@@ -89,6 +89,25 @@ internal sealed class ClusterObserver(NodeAddress address) : IDisposable
     /// <summary>Returns the obstacle; null if the node has the permit to stop.</summary>
     public async Task<string?> TakePermitAsync(PermitWait wait, CancellationToken cancellation)
     {
+        try
+        {
+            return await AwaitPermitAsync(wait, cancellation);
+        }
+        catch (OperationCanceledException)
+        {
+            // The node goes on with the last request, and may get the permit.
+            await ReturnPermitAsync();
+            throw;
+        }
+    }
+
+    /// <summary>If this fails, the permit expires.</summary>
+    public Task ReturnPermitAsync() => AskForPermitAsync([.. """{"cancel":true}"""u8], CancellationToken.None);
+
+    public void Dispose() => connection.Dispose();
+
+    private async Task<string?> AwaitPermitAsync(PermitWait wait, CancellationToken cancellation)
+    {
         var waited = Stopwatch.StartNew();
         for (string? holder = null; ; await Task.Delay(Interval, cancellation))
         {
@@ -111,11 +130,6 @@ internal sealed class ClusterObserver(NodeAddress address) : IDisposable
             }
         }
     }
-
-    /// <summary>If this fails, the permit expires.</summary>
-    public Task ReturnPermitAsync() => AskForPermitAsync([.. """{"cancel":true}"""u8], CancellationToken.None);
-
-    public void Dispose() => connection.Dispose();
 
     private async Task<StopPermitModel> AskForPermitAsync(byte[] request, CancellationToken cancellation)
     {

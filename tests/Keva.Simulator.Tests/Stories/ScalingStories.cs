@@ -173,6 +173,8 @@ public sealed class ScalingStories
     [Fact]
     public void The_second_of_two_voters_waits_for_its_removal_although_its_file_is_old() => StatefulSet.Run(3, set =>
     {
+        // The first pod must see its file change. A start with a lower number would yield to the other files.
+        set.Cluster.Wait(TimeSpan.FromSeconds(3));
         set.Pods[0].DesiredState = "members = 1";
         set.First.Operate("a transfer", operations => operations.Members.TransferAsync("n1"));
         set.Scale(2);

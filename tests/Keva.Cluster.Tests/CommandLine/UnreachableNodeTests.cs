@@ -34,4 +34,19 @@ public sealed class UnreachableNodeTests
         Assert.True(answer.ExitCode != 0, answer.Output);
         Assert.StartsWith("keva: no node answers", answer.Errors, StringComparison.Ordinal);
     }
+
+    [FactIfProgram("jq")]
+    public async Task The_documented_check_before_a_stop_fails_while_only_another_node_may_stop()
+    {
+        var page = await File.ReadAllLinesAsync(Repository.PathOf("docs", "operations/OPERATIONS.md"));
+        var filter = page.Single(line => line.Contains("| jq -e ", StringComparison.Ordinal)).Split('|', 2)[1];
+
+        Assert.Equal(1, (await CheckAsync("host1")).ExitCode);
+        Assert.Equal(0, (await CheckAsync("host2")).ExitCode);
+
+        Task<ProgramResult> CheckAsync(string mayStop) => BashCommand.RunAsync(
+            $$"""echo '{"quorum":{"survives":1},"may_stop":["{{mayStop}}"],"members":[{"ready":true}]}' |{{filter}}""",
+            Path.GetTempPath(),
+            new Dictionary<string, string>());
+    }
 }

@@ -60,7 +60,7 @@ internal static class AdviceSources
         using var json = JsonDocument.Parse(shown.OutputBytes);
         var survives = json.RootElement.GetProperty("quorum").GetProperty("survives").GetInt32();
 
-        // The same condition as the jq command in docs/operations/OPERATIONS.md.
+        // The condition of the jq command in docs/operations/OPERATIONS.md, for any next node.
         var mayGoOn = survives >= 1
             && json.RootElement.GetProperty("may_stop").GetArrayLength() > 0
             && json.RootElement.GetProperty("members")

@@ -10,6 +10,8 @@ namespace Keva.Journal.Directories;
 /// </summary>
 internal sealed class DirectoryLock : IDisposable
 {
+    public const string AdviceForNewNode = "Two nodes cannot share a working directory. Stop the other one, or use another directory.";
+
     // The locked byte lies beyond any content that the file can have, because some systems do not let other processes read a locked part.
     private const long LockedByte = 1 << 30;
 
@@ -18,8 +20,9 @@ internal sealed class DirectoryLock : IDisposable
 
     private DirectoryLock(FileStream whole) => this.whole = whole;
 
+    /// <param name="advice">What the user should do if another process has the lock.</param>
     /// <exception cref="WorkingDirectoryException">Another process has the lock, or the file system has no locks.</exception>
-    public static DirectoryLock Acquire(string directory)
+    public static DirectoryLock Acquire(string directory, string advice)
     {
         var ownerPath = Path.Combine(directory, "lock.pid");
         DirectoryLock? taken = null;
@@ -32,10 +35,7 @@ internal sealed class DirectoryLock : IDisposable
         catch (IOException e) when (IsHeldByAnother(e))
         {
             taken?.Dispose();
-            throw new WorkingDirectoryException(
-                $"{directory} is in use by another process{DescribeOwner(ownerPath)}. Two nodes cannot share a working directory. "
-                + "Stop the other one, or use another directory.",
-                e);
+            throw new WorkingDirectoryException($"{directory} is in use by another process{DescribeOwner(ownerPath)}. {advice}", e);
         }
         catch
         {

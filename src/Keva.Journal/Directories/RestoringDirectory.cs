@@ -56,7 +56,7 @@ internal sealed class RestoringDirectory : IDisposable
             var isNew = !Directory.Exists(fullPath);
             RequireFree(fullPath);
             WorkingDirectory.Create(fullPath);
-            var taken = DirectoryLock.Acquire(fullPath);
+            var taken = DirectoryLock.Acquire(fullPath, DirectoryLock.AdviceForNewNode);
             try
             {
                 RequireFree(fullPath);

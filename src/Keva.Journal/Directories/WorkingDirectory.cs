@@ -33,7 +33,7 @@ internal sealed class WorkingDirectory : IDisposable
         DirectoryPath = path;
         this.held = held;
         Identity = null!;
-        LastWrite = new DirectoryInfo(path).EnumerateFiles("journal*").Max(file => (DateTimeOffset?)file.LastWriteTimeUtc);
+        LastWrite = JournalFiles.Max(file => (DateTimeOffset?)file.LastWriteTimeUtc);
     }
 
     /// <summary>When the journal was last written before this object opened the directory; null if there is no journal.</summary>
@@ -85,6 +85,8 @@ internal sealed class WorkingDirectory : IDisposable
 
     private string IdentityPath => IdentityPathIn(DirectoryPath);
 
+    private FileInfo[] JournalFiles => new DirectoryInfo(DirectoryPath).GetFiles("journal*");
+
     /// <summary>Creates the directory if needed, locks it, and reads or creates the node's identity.</summary>
     /// <param name="name">The name of the node that is starting. The directory must belong to it.</param>
     /// <param name="newId">The node's id if the directory is new.</param>
@@ -101,6 +103,7 @@ internal sealed class WorkingDirectory : IDisposable
         var fullPath = Path.GetFullPath(path);
         return OpenLocked(
             fullPath,
+            DirectoryLock.AdviceForNewNode,
             () => Create(fullPath),
             taken => Open(fullPath, taken, name, newId, cluster, journal));
     }
@@ -114,6 +117,7 @@ internal sealed class WorkingDirectory : IDisposable
         var fullPath = Path.GetFullPath(path);
         return OpenLocked(
             fullPath,
+            "Stop its node first.",
             () =>
             {
                 RestoringDirectory.RequireNone(fullPath);
@@ -189,6 +193,30 @@ internal sealed class WorkingDirectory : IDisposable
     /// <exception cref="IOException">The write failed. The disk has the old identity or the new one.</exception>
     internal void SetImplicitFounding(ImplicitFounding? founding) => Save(Identity with { ImplicitFounding = founding });
 
+    /// <summary>
+    /// Sets the times of the journal's files back to <see cref="LastWrite"/>. Opening and closing a journal rewrites its files, even if
+    /// nobody adds an entry. Close the journal first.
+    /// </summary>
+    internal void RestoreLastWrite()
+    {
+        if (LastWrite is not { UtcDateTime: var time })
+        {
+            return;
+        }
+
+        try
+        {
+            foreach (var file in JournalFiles.Where(file => file.LastWriteTimeUtc > time))
+            {
+                file.LastWriteTimeUtc = time;
+            }
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            // Only a file's owner may set its time. The later time is still an upper bound for the last write.
+        }
+    }
+
     /// <summary>Releases the lock on the directory.</summary>
     public void Dispose() => held.Dispose();
 
@@ -221,12 +249,13 @@ internal sealed class WorkingDirectory : IDisposable
     /// <summary>Creates the directory if it does not exist. On Unix, only the user who runs this process can access it.</summary>
     public static void Create(string path) => DirectorySync.Create(path, isPrivate: true);
 
-    private static WorkingDirectory OpenLocked(string fullPath, Action before, Func<DirectoryLock, WorkingDirectory> open)
+    private static WorkingDirectory OpenLocked(
+        string fullPath, string adviceIfInUse, Action before, Func<DirectoryLock, WorkingDirectory> open)
     {
         try
         {
             before();
-            var taken = DirectoryLock.Acquire(fullPath);
+            var taken = DirectoryLock.Acquire(fullPath, adviceIfInUse);
             try
             {
                 RestrictFiles(fullPath);

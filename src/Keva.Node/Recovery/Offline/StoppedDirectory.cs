@@ -12,6 +12,8 @@ namespace Keva.Node.Recovery.Offline;
 /// <param name="openJournal">Opens the journal, given the path of its file.</param>
 internal sealed class StoppedDirectory(WorkingDirectory held, Func<string, IJournalEvents, IJournal> openJournal) : IStoppedDirectory
 {
+    private readonly List<StoppedJournal> journals = [];
+
     public string Path => held.DirectoryPath;
 
     public NodeIdentity Identity => held.Identity;
@@ -21,7 +23,12 @@ internal sealed class StoppedDirectory(WorkingDirectory held, Func<string, IJour
     /// <exception cref="IOException">The directory is in use, incomplete, or no working directory.</exception>
     public static StoppedDirectory Open(string path) => new(WorkingDirectory.OpenExisting(path), StoppedJournal.Open);
 
-    public StoppedJournal OpenJournal() => new(held.JournalPath, openJournal);
+    public StoppedJournal OpenJournal()
+    {
+        var journal = new StoppedJournal(held.JournalPath, openJournal);
+        journals.Add(journal);
+        return journal;
+    }
 
     public ICheckpointStore OpenCheckpoints(GroupId group) => SqliteCheckpointStore.Open(CheckpointPathOf(group));
 
@@ -38,7 +45,17 @@ internal sealed class StoppedDirectory(WorkingDirectory held, Func<string, IJour
 
     public void SetAdmitted(bool isAdmitted) => held.SetAdmitted(isAdmitted);
 
-    public void Dispose() => held.Dispose();
+    public void Dispose()
+    {
+        // A repair shows the time of the last write, and compares it with older backups. So a mere reader must not advance that time.
+        if (journals.Count > 0 && !journals.Exists(journal => journal.IsChanged))
+        {
+            held.RestoreLastWrite();
+        }
+
+        journals.Clear();
+        held.Dispose();
+    }
 
     private string CheckpointPathOf(GroupId group) => group == GroupId.Zero ? held.CheckpointPath : held.CheckpointPathOf(group);
 }

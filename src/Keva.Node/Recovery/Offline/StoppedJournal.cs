@@ -14,6 +14,9 @@ internal sealed class StoppedJournal(string path, Func<string, IJournalEvents, I
     private readonly Dictionary<GroupId, GroupLedger> ledgers = [];
     private IJournal? journal;
 
+    /// <summary>Whether a write has begun.</summary>
+    public bool IsChanged { get; private set; }
+
     /// <summary>Opens the journal for a short-lived CLI command, without reserving disk space.</summary>
     public static IJournal Open(string path, IJournalEvents events) =>
         SqliteJournal.Open(path, events, new JournalOptions { ReserveBytes = 0 });
@@ -38,6 +41,7 @@ internal sealed class StoppedJournal(string path, Func<string, IJournalEvents, I
     /// <exception cref="StorageException">The journal cannot be written.</exception>
     public Task WriteAsync(JournalWrite write)
     {
+        IsChanged = true;
         journal!.Write(new EventWrite(write.Group, ledgers[write.Group].Write(write)));
         return answers.WrittenAsync(write.Group);
     }

@@ -198,6 +198,29 @@ public sealed class StoppedNodeTests : IDisposable
         await AssertCanBeDoneAgainAsync(Samples.Id(7, 5));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Only_a_change_advances_the_time_of_the_last_write(bool isRecovered)
+    {
+        MakeMember();
+        var longAgo = DateTimeOffset.UnixEpoch.AddYears(30);
+        Array.ForEach(Directory.GetFiles(DirectoryPath), file => File.SetLastWriteTimeUtc(file, longAgo.UtcDateTime));
+
+        using (var node = await StoppedNode.OpenAsync(DirectoryPath))
+        {
+            // Opening does this to the files that a crash has left.
+            File.SetLastWriteTimeUtc(Path.Combine(DirectoryPath, "journal.db"), Now.UtcDateTime);
+            if (isRecovered)
+            {
+                await node.RecoverAsync(New, Now);
+            }
+        }
+
+        using var directory = StoppedDirectory.Open(DirectoryPath);
+        Assert.Equal(isRecovered, directory.LastWrite != longAgo);
+    }
+
     [Fact]
     public async Task A_running_node_cannot_be_inspected_and_an_inspected_node_cannot_start()
     {
@@ -206,6 +229,7 @@ public sealed class StoppedNodeTests : IDisposable
         {
             var refusal = await Assert.ThrowsAsync<WorkingDirectoryException>(() => StoppedNode.OpenAsync(DirectoryPath));
             Assert.Contains("in use by another process", refusal.Message, StringComparison.Ordinal);
+            Assert.EndsWith("Stop its node first.", refusal.Message, StringComparison.Ordinal);
         }
 
         using var node = await StoppedNode.OpenAsync(DirectoryPath);

@@ -128,7 +128,10 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
         fourth.Start();
         await Eventually.BecomesTrueAsync(() => Kinds(tail).Contains("member_promoted host4"), "the new member votes");
 
-        Assert.Equal(0, (await fourth.OperateAsync("cluster", "leave")).ExitCode);
+        var ambiguous = await KevaProcess.RunAsync("cluster", "leave", "--address", $"{fourth.Url},{cluster.Nodes[0].Url}");
+        Assert.Equal(2, ambiguous.ExitCode);
+        Assert.Contains("keva cluster remove NAME", ambiguous.Errors, StringComparison.Ordinal);
+        Assert.Contains($"{fourth.Name} has left", await fourth.DoAsync("cluster", "leave"), StringComparison.Ordinal);
         await Eventually.BecomesTrueAsync(() => Kinds(tail).Contains("member_left host4"), "the new member has left");
 
         Assert.Equal(

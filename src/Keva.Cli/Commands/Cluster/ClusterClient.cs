@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Keva.Api;
 using Keva.Cli.Commands.Backups;
 using Keva.Cli.Connection;
+using Keva.Cli.Printing;
 using Keva.Client;
 using Keva.Client.Json;
 
@@ -50,6 +51,20 @@ internal sealed class ClusterClient(NodeConnection node)
     {
         var cluster = await node.GetAsync("/v1/cluster", ApiJson.Default.ClusterModel, cancellation);
         return cluster.Members is null || cluster.Members.Any(member => member.Name is null) ? throw KevaJson.NotReadable(null) : cluster;
+    }
+
+    /// <summary>Returns the name of the node that is to leave.</summary>
+    /// <exception cref="InputException">The user has given several addresses.</exception>
+    public async Task<string> NameOfOnlyNodeAsync(CancellationToken cancellation)
+    {
+        if (node.Node.Others.Count > 0)
+        {
+            throw new InputException(
+                $"{node.Node.Source} has several addresses, but this command is for one node: "
+                + "name that node with a single --address, or run keva cluster remove NAME");
+        }
+
+        return (await GetAsync(cancellation)).Node ?? throw KevaJson.NotReadable(null);
     }
 
     /// <summary>Turns a member's address into its name. Returns any other text unchanged, so that the node can refuse it.</summary>

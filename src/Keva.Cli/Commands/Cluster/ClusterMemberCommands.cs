@@ -17,7 +17,7 @@ internal static class ClusterMemberCommands
     private const string LeaveDescription = """
         Removes the node at --address from its cluster, and stops the node. The node's data stays on its disk. If the remaining cluster
         could not survive the failure of one voter, the command needs --yes. If the remaining voters would have no working majority, the
-        command fails even with --yes.
+        command fails even with --yes. The command refuses several addresses.
 
         The node's replicas of spaces move to other nodes first, and the command waits for that. With --yes, only those replicas move
         without which a space would lose its majority.
@@ -85,15 +85,16 @@ internal static class ClusterMemberCommands
         var cancel = CancelOption();
         return CreateChange("leave", LeaveDescription, [yes, cancel], async (parsed, client, output, cancellation) =>
         {
+            var who = await client.NameOfOnlyNodeAsync(cancellation);
             if (parsed.GetValue(cancel))
             {
                 await client.PostAsync("leave", new MemberChangeRequest(Member: null, Cancel: true), cancellation);
-                output.PrintDone("stays", "the node stays a member");
+                output.PrintDone("stays", $"{who} stays a member", who);
                 return ExitCode.Ok;
             }
 
             await client.RemoveAsync("leave", new MemberChangeRequest(Member: null, Force: parsed.GetValue(yes)), cancellation);
-            output.PrintDone("left", "the node has left the cluster and stops");
+            output.PrintDone("left", $"{who} has left the cluster and stops", who);
             return ExitCode.Ok;
         });
     }

@@ -30,6 +30,30 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task A_cluster_from_a_backup_refuses_a_survivor_and_says_how_to_get_its_keys()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var (node, backup) = (cluster.Nodes[0], Path.Combine(cluster.DirectoryPath, "early.backup"));
+        var (survivor, saved) = (Path.Combine(cluster.DirectoryPath, "survivor"), Path.Combine(cluster.DirectoryPath, "survivor.backup"));
+        await node.DoAsync("backup", backup);
+        await node.DoAsync("kv", "set", "late", "value");
+        await node.KillAsync();
+        Directory.Move(node.DataDirectory, survivor);
+        var restore = await KevaProcess.RunAsync(
+            "restore", backup, "--working-directory", node.DataDirectory, "--node-identity", node.Name);
+        Assert.True(restore.ExitCode == 0, restore.Errors);
+        node.Start();
+        await node.WaitUntilReadyAsync();
+
+        var repair = await node.OperateAsync("cluster", "repair", "--working-directory", survivor);
+
+        Assert.Contains("keva backup FILE --working-directory DIRECTORY", repair.Errors, StringComparison.Ordinal);
+        Assert.Equal(0, (await KevaProcess.RunAsync("backup", saved, "--working-directory", survivor)).ExitCode);
+        await node.DoAsync("restore", saved, "--missing");
+        Assert.Equal("value", await node.ReadWhenServedAsync("late"));
+    }
+
+    [Fact]
     public async Task A_replica_that_missed_a_move_must_be_restored_from_a_backup()
     {
         const int Keys = 5_000;

@@ -152,7 +152,8 @@ internal sealed class RepairPlanner
         {
             throw new ClusterRecoveryException(
                 $"'{foreignNode.Name}' belongs to the cluster {foreignNode.ClusterId}, which has no node in common with the cluster "
-                + $"{basis!.ClusterId} of '{basis.Name}'. Leave out the node that does not belong here");
+                + $"{basis!.ClusterId} of '{basis.Name}'. Leave out the node that does not belong here. If it has keys that the "
+                + "cluster needs, stop it, and run: keva backup FILE --working-directory DIRECTORY. Then run: keva restore FILE --missing");
         }
     }
 

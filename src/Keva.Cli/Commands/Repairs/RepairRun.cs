@@ -107,7 +107,7 @@ internal sealed class RepairRun(NodeConnection connection, RepairRequest request
         var text = new RepairText(request.Backups);
         var plan = await repair.PlanAsync(cancellation);
         progress.Clear();
-        Terminal.Line(text.Format(plan));
+        Terminal.Line(text.Format(plan, isConfirmed));
         if (plan.Steps.All(step => step is RepairStep.Manual))
         {
             return plan.Steps.Count == 0 ? ExitCode.Ok : ExitCode.Failure;

@@ -20,15 +20,21 @@ internal sealed class RepairText(IReadOnlyList<string> backupPaths)
 
     private string BackupOptions => string.Concat(backupPaths.Select(path => $" --backup {ShellWords.Quote(path)}"));
 
-    public string Format(RepairPlan plan)
+    /// <param name="isConfirmed">Whether Keva takes its own steps at once. The operator's steps are then printed after those.</param>
+    public string Format(RepairPlan plan, bool isConfirmed = false)
     {
+        var ownSteps = plan.Steps.Where(step => step is not RepairStep.Manual).ToArray();
+        var manualSteps = isConfirmed && ownSteps.Length > 0 ? "" : FormatManualSteps(plan.Steps);
+        var losses = plan.Losses.Select(Describe).Concat(plan.LeftOut.Select(BackupGaps.DescribeLeftOut));
         string[] sections =
         [
-            Columns.Align([["group", "source", "keys", "age", "you lose"], .. plan.Sources.Select(CellsOf)]),
+            Columns.Align([["group", "source", "keys", "age", "you lose"], .. plan.Sources.Select(source => CellsOf(source, plan))]),
+            SuggestBackup(plan),
             DescribeForeignBackup(plan),
-            FormatList("You also lose:", plan.Losses.Select(Describe).Concat(plan.LeftOut.Select(BackupGaps.DescribeLeftOut))),
-            FormatList("Keva will:", plan.Steps.Where(step => step is not RepairStep.Manual).Select(Describe)),
-            plan.Steps.Count == 0 ? "nothing needs a repair" : FormatManualSteps(plan.Steps),
+            FormatList(HasAllMajorities(plan) ? "You lose:" : "You also lose:", losses),
+            DescribeSavedData(plan),
+            FormatList("Keva will:", ownSteps.Select(Describe)),
+            plan.Steps.Count == 0 ? "nothing needs a repair" : manualSteps,
         ];
         return string.Join("\n\n", sections.Where(section => section.Length > 0));
     }
@@ -58,15 +64,28 @@ internal sealed class RepairText(IReadOnlyList<string> backupPaths)
     private static string FormatList(string heading, IEnumerable<string> items) =>
         items.Select(item => $"- {item}").ToArray() is [_, ..] lines ? string.Join('\n', [heading, .. lines]) : "";
 
+    private static bool HasAllMajorities(RepairPlan plan) => plan.Sources.All(source => source.Kind == SourceKind.Majority);
+
+    private static string DescribeSavedData(RepairPlan plan)
+    {
+        var adopted = plan.Steps.OfType<RepairStep.Adopt>().Select(step => step.Node.Name);
+        return adopted.Intersect(plan.Losses.Select(loss => loss.Node), StringComparer.Ordinal).ToArray() is [_, ..] nodes
+            ? $"Keva saves the data of {NameList.Join(nodes)} in the node's directory, as before-recovery-ID.backup. "
+                + "When the cluster serves, keva restore FILE --missing brings back the keys that the cluster lacks."
+            : "";
+    }
+
     private static string DescribeForeignBackup(RepairPlan plan)
     {
-        if (plan.ForeignBackup is not { } backup)
+        // A repair changes the cluster's id, so its last run always has a backup with another id. That run needs no backup.
+        if (plan.ForeignBackup is not { } backup || HasAllMajorities(plan))
         {
             return "";
         }
 
         var id = Terminal.OneLine(backup.ClusterId);
-        var origin = $"The backup is of the cluster '{Terminal.OneLine(backup.Cluster)}' with the id {id}. No surviving node has that id.";
+        var origin = $"The backup is of the cluster '{Terminal.OneLine(backup.Cluster)}' with the id {id}. "
+            + "No surviving node has that id, which is normal after a restore or a repair.";
         return plan.Sources.Any(source => source.Kind == SourceKind.Replica)
             ? $"{origin} So Keva cannot tell whether the backup is newer than a replica. It replaces usable replicas only with "
                 + $"--prefer-backup-of {ShellWords.Quote(id)}."
@@ -79,13 +98,19 @@ internal sealed class RepairText(IReadOnlyList<string> backupPaths)
 
     private string NameOf(BackupName backup) => backupPaths.Count == 1 ? "the backup" : Terminal.OneLine(backup.Place);
 
-    private string[] CellsOf(GroupSource source)
+    private string SuggestBackup(RepairPlan plan) =>
+        backupPaths.Count == 0 && plan.Sources.Any(source => source.Kind == SourceKind.Replica)
+            ? "If you have a backup that may be newer, add --backup FILE. The repair then continues from the newest data."
+            : "";
+
+    private string[] CellsOf(GroupSource source, RepairPlan plan)
     {
+        var majorityLoss = plan.Losses.Any(loss => loss.Group == source.Group) ? "see below" : "nothing in this run";
         var keys = source.Keys?.ToString(CultureInfo.InvariantCulture) ?? "?";
         var age = source.NewestAt is { } time ? ReplicaText.AgeOf(time) : "?";
         return source.Kind switch
         {
-            SourceKind.Majority => [NameOf(source.Group), "its majority", keys, "-", "nothing"],
+            SourceKind.Majority => [NameOf(source.Group), "its majority", keys, "-", majorityLoss],
             SourceKind.Replica =>
                 [NameOf(source.Group), source.Node ?? "a rebuild", keys, $"{age} or more", "writes that never reached this replica"],
             SourceKind.Backup => [NameOf(source.Group), NameOf(source.Backup!), keys, age, "writes after the backup"],

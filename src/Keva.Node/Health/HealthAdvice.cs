@@ -140,7 +140,11 @@ internal sealed class HealthAdvice(OverallHealth overall)
     private Advice WarnOfStopping(string[] needed)
     {
         var words = $"do not stop {List(needed, "or")}";
-        var warning = Problems.Any() ? Clause.UntilThen(words) : $"while a member stops, or votes or replicas move, {words}";
+        var stopping = Names(member => member.IsStopping);
+        var cause = stopping.Length > 0
+            ? $"{List(stopping)} {Verb(stopping, "stops", "stop")}"
+            : "a member stops, or votes or replicas move";
+        var warning = Problems.Any() ? Clause.UntilThen(words) : $"while {cause}, {words}";
         return health.Spare > 0 && overall.MayStop.Count(IsRunning) > 1
             ? Advice.Warning(warning, "stop the others only one at a time")
             : Advice.Warning(warning);
@@ -303,8 +307,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
         if (running.Length > 0 || (hasLearnerAnswered && silent.Length > 0))
         {
             yield return Advice.Step(
-                $"start {List(silent)} again, with the directories they had",
-                "reads with ?consistency=stale work meanwhile (keva kv get --stale)");
+                [.. DescribeReturn(silent), "reads with ?consistency=stale work meanwhile (keva kv get --stale)"]);
             yield return Advice.Step(new Clause("only if they are lost for good", "keva cluster repair"));
             yield break;
         }
@@ -320,6 +323,21 @@ internal sealed class HealthAdvice(OverallHealth overall)
         }
 
         yield return Advice.Step(Clause.NameFirst("keva cluster status asks all nodes, and says more"));
+    }
+
+    private IEnumerable<Clause> DescribeReturn(string[] silent)
+    {
+        var wiped = Names(member => member.HasLostDirectory);
+        if (silent.Except(wiped, StringComparer.Ordinal).ToArray() is [_, ..] stopped)
+        {
+            yield return $"start {List(stopped)} again, with the directories they had";
+        }
+
+        if (wiped.Length > 0)
+        {
+            yield return $"look for the lost {Verb(wiped, "directory", "directories")} of {List(wiped)}, perhaps on a volume that is "
+                + "not mounted: a node that runs without its data cannot bring the majority back";
+        }
     }
 
     private string[] Voters(MemberStanding standing) => Names(member => member.Standing == standing);

@@ -17,6 +17,9 @@ internal sealed record MemberHealth(NodeId Id, string Name, string Address, Voti
     /// </summary>
     public bool? Answered { get; init; }
 
+    /// <summary>Whether a node with the member's name has answered, but without the member's data.</summary>
+    public bool HasLostDirectory { get; init; }
+
     /// <summary>
     /// Whether the member's certificate is not valid now, or its files for TLS cannot be used. The member may still serve over its open
     /// connections. A node knows this only of itself.

@@ -137,6 +137,8 @@ public sealed class ReportedOutcomeTests(ITestOutputHelper output)
         output.WriteLine(status);
         Assert.Contains("has lost its directory", status, StringComparison.Ordinal);
         Assert.Contains("keva cluster repair", status, StringComparison.Ordinal);
+        Assert.Contains("look for the lost directories of host2 and host3", status, StringComparison.Ordinal);
+        Assert.DoesNotContain("start host2", status, StringComparison.Ordinal);
         Assert.DoesNotContain("cannot agree on a leader", status, StringComparison.Ordinal);
     }
 }

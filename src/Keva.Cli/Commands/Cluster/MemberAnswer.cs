@@ -11,7 +11,11 @@ namespace Keva.Cli.Commands.Cluster;
 /// <param name="Warnings">The problems that the member has noticed.</param>
 internal sealed record MemberAnswer(string Name, ClusterModel? View, string? Problem, IReadOnlyList<WarningModel> Warnings)
 {
+    public const string LostDirectory = "its node runs, but has lost its directory";
+
     public BackupStatusModel? Backup { get; init; }
+
+    public bool HasLostDirectory => Problem == LostDirectory;
 
     /// <summary>Whether no node at all has answered at the member's address.</summary>
     public bool IsUnreached { get; init; }
@@ -42,7 +46,7 @@ internal static class MemberSurvey
     {
         if (answer.Node == member.Name && !answer.IsFrom(member))
         {
-            return "its node runs, but has lost its directory";
+            return MemberAnswer.LostDirectory;
         }
 
         if (answer.ClusterId is not null && seen.ClusterId is not null && answer.ClusterId != seen.ClusterId)

@@ -44,6 +44,7 @@ internal static class SurveyedHealth
             {
                 Fitness = MemberFitness.FromLabel(line.Handicap, line.SyncMs),
                 Answered = answer?.View is not null,
+                HasLostDirectory = answer?.HasLostDirectory == true,
                 HasUnusableCertificate = answer?.View?.Health.CertificateUnusable == true,
             }.In(Quarantine.Named(answer?.View?.Find(member.Name)?.Quarantine ?? member.Quarantine));
         }).ToArray();

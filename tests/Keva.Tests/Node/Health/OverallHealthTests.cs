@@ -70,6 +70,15 @@ public sealed partial class OverallHealthTests
     }
 
     [Fact]
+    public void Stop_advice_names_the_member_that_is_stopping()
+    {
+        var overall = new ClusterHealthModel(3).Status.Overall;
+        overall = overall with { Main = overall.Main.WithMembers(member => member with { IsStopping = member.Id == Id(1) }) };
+
+        Assert.Equal(["while host1 stops, do not stop host2 or host3"], new HealthAdvice(overall).Steps);
+    }
+
+    [Fact]
     public void Stop_advice_names_every_node_that_a_group_needs_for_its_majority() => Assert.All(RandomClusters(), one =>
     {
         var (cluster, running) = one;

@@ -21,6 +21,10 @@ public sealed class AwaitStopTests(ITestOutputHelper output)
         Assert.Equal(2, mistaken.ExitCode);
         Assert.Contains("belongs to host3", mistaken.Errors, StringComparison.Ordinal);
 
+        var missing = await AwaitStopAsync("--address", last.Url, "--working-directory", last.DataDirectory + "-missing");
+        Assert.Equal(2, missing.ExitCode);
+        Assert.Contains("-missing does not exist", missing.Errors, StringComparison.Ordinal);
+
         var granted = await AwaitStopAsync("--address", all, "--working-directory", last.DataDirectory);
         Assert.Contains("can spare host3", granted.Output, StringComparison.Ordinal);
 

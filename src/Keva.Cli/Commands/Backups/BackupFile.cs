@@ -16,7 +16,9 @@ internal static class BackupFile
 
         if (Directory.Exists(path))
         {
-            throw new IOException($"{path} is a directory, and no backup");
+            throw new IOException(
+                $"{path} is a directory, and no backup. To make a backup from its files, run: "
+                + "keva backup build DIRECTORY --until latest --output FILE");
         }
 
         return new FileStream(

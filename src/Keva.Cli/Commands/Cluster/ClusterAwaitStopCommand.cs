@@ -56,6 +56,11 @@ internal static class ClusterAwaitStopCommand
 
             // Kubernetes expands no variable in the command of a hook.
             var path = parsed.GetValue(directory) ?? Environment.GetEnvironmentVariable("KEVA_WORKING_DIRECTORY");
+            if (!string.IsNullOrEmpty(path) && !Directory.Exists(path))
+            {
+                throw new InputException($"the working directory {path} does not exist, or this user cannot reach it");
+            }
+
             if (!string.IsNullOrEmpty(path) && !TokenCommand.TryReadFounder(path, out secret))
             {
                 return ExitCode.Usage;

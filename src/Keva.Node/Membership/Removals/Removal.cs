@@ -140,7 +140,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
             return new KevaFailure(
                 KevaError.QuorumAtRisk,
                 $"Without '{member.Name}' the cluster would have no majority. Now: {before}. Afterwards: {after}. "
-                + "First remove the members that have failed (down).");
+                + "First start the members that have failed. If they will not return, remove them (down).");
         }
 
         return force || after.Spare > 0

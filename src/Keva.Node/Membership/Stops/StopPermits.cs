@@ -26,6 +26,8 @@ internal sealed class StopPermits(
     NumberedNames? names,
     TimeProvider clock)
 {
+    private const string NoAnswerYet = "the leader has not answered yet";
+
     private static readonly TimeSpan AnswerTimeout = 4 * StopArbiterActor.Interval;
 
     // A request takes several seconds while the cluster has no leader.
@@ -174,7 +176,9 @@ internal sealed class StopPermits(
             var written = await main.TransactAsync(MemberRecords.ToAsk(self, intent with { Objection = FindObjection() }));
             if (written.Error is { } failure)
             {
-                return new StopAnswer(StopOutcome.Unanswered, failure.Message);
+                // The caller has asked for no write, so a doubt about one would only confuse it.
+                var reason = failure.Error == KevaError.OutcomeUnknown ? NoAnswerYet : failure.Message;
+                return new StopAnswer(StopOutcome.Unanswered, reason);
             }
 
             unanswered = new OpenIntent(intent.Kind, Now);
@@ -183,7 +187,7 @@ internal sealed class StopPermits(
         // This node has applied its write, so it cannot read the answer to an earlier intent.
         if (await Polling.UntilAsync(ReadAnswerAsync, read => read is not null, AnswerTimeout, clock) is not { } answer)
         {
-            return new StopAnswer(StopOutcome.Unanswered, "the leader has not answered yet");
+            return new StopAnswer(StopOutcome.Unanswered, NoAnswerYet);
         }
 
         unanswered = null;

@@ -66,6 +66,8 @@ internal sealed record StopWait(TimeSpan BeganAt, TimeSpan AskedAt, TimeSpan Ser
         var members = names is null ? 0 : desired?.Count ?? 0;
         var isTooSmall = Math.Max(view.Health.Voters, members) < ClusterHealth.MinVoters;
         var isSurplus = names?.IsSurplus(view.SelfName, members) == true;
-        return isTooSmall && !isSurplus ? "a cluster with fewer than three voters can never spare one" : null;
+        return isTooSmall && !isSurplus
+            ? "a cluster with fewer than three voters can never spare one, so writes will pause while a voter is stopped"
+            : null;
     }
 }

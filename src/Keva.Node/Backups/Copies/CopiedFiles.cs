@@ -93,7 +93,9 @@ internal sealed class CopiedFiles(IBackupDisk disk, CopyLimits limits)
         // The numbers of a replaced node begin anew, so the copies get numbers of their own.
         var ranks = Backups.Keys.OrderBy(name => (name == newest, name.Time, name.Number)).Index()
             .ToDictionary(one => one.Item, one => one.Item with { Number = one.Index + 1 });
-        var expired = BackupRetention.Expired(Renumbered(), limits.Keep, interval);
+        var descriptions = Backups.ToDictionary(backup => ranks[backup.Key], backup => backup.Value.Description);
+        var irreplaceable = BackupRetention.Irreplaceable(descriptions);
+        var expired = BackupRetention.Expired(Renumbered(), limits.Keep, interval).Except(irreplaceable).ToHashSet();
         List<string> deleted = [];
         foreach (var name in ranks.Keys.Where(name => expired.Contains(ranks[name]) && name != newest))
         {

@@ -118,6 +118,10 @@ internal sealed record BackupDescription(string Cluster, string ClusterId, strin
     /// <summary>The last entry of the group from which the backup can have a change; null if that is the group's stated position.</summary>
     internal LogEntryModel? UpperBoundOf(string group) => LacksUpperBounds ? NoBound : UpperBounds?.GetValueOrDefault(group);
 
+    /// <summary>Whether this backup has a space or a part that all the other backups lack.</summary>
+    internal bool HasGroupMissingFrom(IEnumerable<BackupDescription> others) =>
+        Groups.Any(group => !group.IsMissing && others.All(other => other.Find(group.Prefix) is { IsMissing: true }));
+
     /// <summary>Returns null if the backup does not list the space or part.</summary>
     internal BackupSpace? Find(string group) => Groups.FirstOrDefault(saved => saved.Prefix == group);
 

@@ -1,4 +1,5 @@
 using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Files;
 using Keva.Node.Backups.Transfer;
 
 namespace Keva.Node.Backups.Schedule;
@@ -49,6 +50,27 @@ internal sealed class BackupDirectory(IBackupDisk disk, Action<Action> post, Tim
         IReadOnlyList<(string Name, long Bytes)> files = [];
         await CallAsync(() => files = disk.List(owner), cancellation);
         return OwnFiles.Of(files, owner);
+    }
+
+    /// <summary>Returns null if the file does not begin as a backup does.</summary>
+    public async Task<BackupDescription?> ReadDescriptionAsync(BackupName name, CancellationToken cancellation)
+    {
+        Stream? file = null;
+        try
+        {
+            await CallAsync(() => file = disk.OpenRead(name.ToString()), cancellation);
+            await using var content = new DirectoryStream(this, file!);
+            using var reader = new BackupReader(content, name.ToString());
+            return await reader.BeginAsync(cancellation);
+        }
+        catch (BackupException)
+        {
+            return null;
+        }
+        finally
+        {
+            _ = EnqueueAsync(() => file?.Dispose());
+        }
     }
 
     public async Task DeleteAsync<T>(IEnumerable<T> names, CancellationToken cancellation)

@@ -1,4 +1,5 @@
 using Keva.Node.Backups.Changes;
+using Keva.Node.Backups.Files;
 
 namespace Keva.Node.Backups.Schedule;
 
@@ -42,6 +43,25 @@ internal static class BackupRetention
         {
             var lost = ChangeRetention.DeletedWith([.. crowding, backup], files);
             return (lost.Count, lost.Sum(file => files.Changes[file]));
+        }
+    }
+
+    /// <summary>
+    /// The partial backups that stay even if they have expired, because each has a space or a part that all later backups lack. That
+    /// group may be lost, and then no other file has its newest state.
+    /// </summary>
+    public static IEnumerable<BackupName> Irreplaceable(IReadOnlyDictionary<BackupName, BackupDescription> backups)
+    {
+        List<BackupDescription> later = [];
+        var newestFirst = backups.OrderByDescending(backup => backup.Key.Number);
+        foreach (var (name, description) in newestFirst.TakeWhile(backup => !backup.Key.IsComplete))
+        {
+            if (description.HasGroupMissingFrom(later))
+            {
+                yield return name;
+            }
+
+            later.Add(description);
         }
     }
 

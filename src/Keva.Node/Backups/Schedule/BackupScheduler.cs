@@ -236,7 +236,7 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
             schedule = schedule.OnWritten(name, begun);
 
             // With keep = 1, a partial backup stays beside the complete one until the next attempt.
-            await DeleteExpiredAsync(name, stopping.Token);
+            await DeleteExpiredAsync(name, description, stopping.Token);
         }
         else
         {
@@ -259,7 +259,7 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
         using (snapshot)
         {
             // Delete first. Otherwise a directory that is full would stay full.
-            await DeleteExpiredAsync(name, cancellation);
+            await DeleteExpiredAsync(name, description, cancellation);
             await BackupTransfer.RunAsync(
                 snapshot, description, (bytes, timeLeft) => file.AppendAsync(bytes, timeLeft, cancellation), clock, cancellation);
         }
@@ -273,19 +273,36 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
     }
 
     /// <summary>Deletes the changes first, so that a crash leaves none without their backup.</summary>
-    private async Task DeleteExpiredAsync(BackupName newest, CancellationToken cancellation)
+    private async Task DeleteExpiredAsync(BackupName newest, BackupDescription description, CancellationToken cancellation)
     {
         var files = await directory.ListAsync(newest.Owner, cancellation);
         var beyond = settings.Changes
             ? BackupRetention.Expired(files, settings.Keep, settings.Interval)
             : BackupRetention.Expired(files.Backups.Keys, settings.Keep);
-        BackupName[] expired = [.. beyond.Where(name => name.Number != newest.Number)];
+        var irreplaceable = newest.IsComplete ? [] : await FindIrreplaceableAsync(files, newest, description, cancellation);
+        BackupName[] expired = [.. beyond.Where(name => name.Number != newest.Number).Except(irreplaceable)];
         await directory.DeleteAsync(ChangeRetention.DeletedWith(expired, files), cancellation);
         await directory.DeleteAsync(expired, cancellation);
         if (Budget is { } budget)
         {
             await directory.CallAsync(() => budget.MakeRoom(newest.Owner, wantedBytes: 0), cancellation);
         }
+    }
+
+    private async Task<IEnumerable<BackupName>> FindIrreplaceableAsync(
+        OwnFiles files, BackupName newest, BackupDescription description, CancellationToken cancellation)
+    {
+        var partials = new Dictionary<BackupName, BackupDescription> { [newest] = description };
+        var earlier = files.Backups.Keys.Where(name => name.Number < newest.Number).OrderByDescending(name => name.Number);
+        foreach (var name in earlier.TakeWhile(name => !name.IsComplete))
+        {
+            if (await directory.ReadDescriptionAsync(name, cancellation) is { } read)
+            {
+                partials[name] = read;
+            }
+        }
+
+        return BackupRetention.Irreplaceable(partials);
     }
 
     private void Fail(string problem, bool isTransient) => schedule = schedule.OnFailed(problem.TrimEnd('.'), isTransient, Now);

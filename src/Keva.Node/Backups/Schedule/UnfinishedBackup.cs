@@ -1,6 +1,5 @@
 using Keva.Node.Backups.Files;
 using Keva.Node.Backups.Transfer;
-using Keva.Node.Base;
 
 namespace Keva.Node.Backups.Schedule;
 
@@ -29,7 +28,7 @@ internal sealed class UnfinishedBackup(BackupDirectory directory, BackupName nam
     public async Task PublishAsync(CancellationToken cancellation)
     {
         await directory.CallAsync(Reopen, cancellation);
-        await using var content = new Content(directory, file!);
+        await using var content = new DirectoryStream(directory, file!);
         using var reader = new BackupReader(content, "the new file");
         var throttle = new BackupThrottle();
         await reader.BeginAsync(cancellation);
@@ -89,26 +88,5 @@ internal sealed class UnfinishedBackup(BackupDirectory directory, BackupName nam
 
         // The rename may have been late, or not durable. If each retry left such a file, these files would displace the older backups.
         disk.Delete(name.ToString());
-    }
-
-    /// <summary>Reads the file on the directory's thread.</summary>
-    private sealed class Content(BackupDirectory directory, Stream file) : UnseekableStream
-    {
-        public override bool CanRead => true;
-
-        public override bool CanWrite => false;
-
-        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
-        {
-            var count = 0;
-            await directory.CallAsync(() => count = file.Read(buffer.Span), cancellationToken);
-            return count;
-        }
-
-        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override void Flush() => throw new NotSupportedException();
     }
 }

@@ -150,8 +150,7 @@ internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxByt
         foreach (var partial in partials)
         {
             // An earlier backup helps only if it has a group that all later ones lack.
-            var adds = intact.Count == 0 || partial.Backup.Description.Groups.Any(group => !group.IsMissing
-                && intact.TrueForAll(later => later.Backup.Description.Find(group.Prefix) is { IsMissing: true }));
+            var adds = intact.Count == 0 || partial.Backup.Description.HasGroupMissingFrom(intact.Select(later => later.Backup.Description));
             if (!adds)
             {
                 continue;

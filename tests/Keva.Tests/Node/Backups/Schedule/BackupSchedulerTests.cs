@@ -108,6 +108,26 @@ public sealed class BackupSchedulerTests : IAsyncLifetime
         await AssertRecoversAsync();
     }
 
+    [Fact]
+    public async Task A_partial_backup_stays_while_no_later_backup_has_one_of_its_groups()
+    {
+        groups = [new("cache/", 1, 0, 0, IsMissing: true), new("shop/", 2, 1, 1, IsMissing: false)];
+        await NextTurnAsync();
+        await NextTurnAsync();
+        var withShop = Assert.Single(Files("*.partial"));
+
+        groups = [new("cache/", 1, 0, 0, IsMissing: true), new("shop/", 2, 0, 0, IsMissing: true)];
+        for (var interval = 0; interval < 3; interval++)
+        {
+            await NextTurnAsync();
+            Assert.Single(Files("*.partial").Except([withShop]));
+            Assert.Contains(withShop, Files("*.partial"));
+        }
+
+        groups = null;
+        await AssertRecoversAsync();
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(30)]

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Collections.ObjectModel;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
@@ -37,7 +38,7 @@ internal sealed record MemberRecords(string? Holder, long PermitRevision, IReadO
     public IReadOnlyList<NodeId> VoteOrder { get; init; } = [];
 
     /// <summary>The number <c>members</c> that each node has last read in its file, by the node's name.</summary>
-    public IReadOnlyDictionary<string, int> InFiles { get; init; } = new Dictionary<string, int>();
+    public IReadOnlyDictionary<string, int> InFiles { get; init; } = ReadOnlyDictionary<string, int>.Empty;
 
     /// <summary>Returns null if the records cannot be read.</summary>
     /// <param name="main">Group 0.</param>
@@ -65,7 +66,7 @@ internal sealed record MemberRecords(string? Holder, long PermitRevision, IReadO
         {
             VoteOrder = [.. ids.Select(id => new NodeId(BinaryPrimitives.ReadUInt64BigEndian(id)))],
             InFiles = keys.Where(key => key.Key.Span.StartsWith(SystemKeys.MembersInFiles.Span))
-                .ToDictionary(key => Encoding.UTF8.GetString(key.Key.Span[SystemKeys.MembersInFiles.Length..]), ReadNumber),
+                .ToDictionary(key => NameAfter(SystemKeys.MembersInFiles, key), ReadNumber, StringComparer.Ordinal),
         };
 
         ListedKey? Find(ReadOnlyMemory<byte> wanted) =>
@@ -136,13 +137,16 @@ internal sealed record MemberRecords(string? Holder, long PermitRevision, IReadO
         return new Transaction([hasPermit], [TransactionStep.Delete(SystemKeys.StopPermit), deleteIntent], [deleteIntent]);
     }
 
+    private static string NameAfter(ReadOnlyMemory<byte> prefix, ListedKey record) =>
+        Encoding.UTF8.GetString(record.Key.Span[prefix.Length..]);
+
     private static int ReadNumber(ListedKey record) => int.Parse(record.Value.Span, CultureInfo.InvariantCulture);
 
     private static TransactionStep SetNumber(ReadOnlyMemory<byte> key, int number) =>
         TransactionStep.Set(key, Encoding.UTF8.GetBytes(number.ToString(CultureInfo.InvariantCulture)));
 
     private static MemberIntent ReadIntent(ListedKey record) => new(
-        Encoding.UTF8.GetString(record.Key.Span[SystemKeys.StopIntents.Length..]),
+        NameAfter(SystemKeys.StopIntents, record),
         record.ModRevision,
         JsonSerializer.Deserialize(record.Value.Span, StopJson.Default.StopIntent)!);
 

@@ -150,7 +150,8 @@ internal sealed class BackupSurvey(IReadOnlyList<IBackupDisk> disks, long maxByt
         foreach (var partial in partials)
         {
             // An earlier backup helps only if it has a group that all later ones lack.
-            var adds = intact.Count == 0 || partial.Backup.Description.HasGroupMissingFrom(intact.Select(later => later.Backup.Description));
+            var later = intact.Select(one => one.Backup.Description);
+            var adds = intact.Count == 0 || partial.Backup.Description.HasGroupMissingFrom(later);
             if (!adds)
             {
                 continue;

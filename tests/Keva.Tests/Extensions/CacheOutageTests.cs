@@ -10,6 +10,8 @@ namespace Keva.Tests.Extensions;
 /// <summary>A cache whose cluster does not answer must not make an application wait.</summary>
 public sealed class CacheOutageTests
 {
+    private const string LaterKey = "later-key";
+
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ManualTime clock = new();
@@ -17,7 +19,9 @@ public sealed class CacheOutageTests
     // For tests that need an answer within the timeout. On a busy machine, even a fake node may miss a timeout in real time.
     private readonly ManualTime clientClock = new();
     private bool isFrozen = true;
-    private int asked;
+
+    // Only this key counts, because an attempt of a call that has timed out may still reach the node afterwards.
+    private int requestsForLaterKey;
 
     [Theory]
     [InlineData("get")]
@@ -37,21 +41,21 @@ public sealed class CacheOutageTests
             "long set" => cache.SetAsync("a", new byte[100_000], new()),
             _ => cache.RemoveAsync("removed"),
         });
-        var askedBefore = asked;
         var began = Stopwatch.GetTimestamp();
         for (var i = 0; i < 100; i++)
         {
-            await FailsAsync(() => cache.GetAsync("a"));
-            await FailsAsync(() => cache.SetAsync("a", [1], new()));
-            await FailsAsync(() => cache.RemoveAsync("removed"));
+            await FailsAsync(() => cache.GetAsync(LaterKey));
+            await FailsAsync(() => cache.SetAsync(LaterKey, [1], new()));
+            await FailsAsync(() => cache.RemoveAsync(LaterKey + "-removed"));
         }
 
         // If the calls waited for the cluster, each would take 100 ms.
         Assert.InRange(Stopwatch.GetElapsedTime(began), TimeSpan.Zero, TimeSpan.FromSeconds(10));
-        Assert.Equal(askedBefore, asked);
+        Assert.Equal(0, requestsForLaterKey);
 
         isFrozen = false;
-        await WaitForRecoveryAsync(cache);
+        await WaitForRecoveryAsync(cache, LaterKey);
+        Assert.NotEqual(0, requestsForLaterKey);
     }
 
     /// <summary>This happens with a full disk.</summary>
@@ -215,14 +219,19 @@ public sealed class CacheOutageTests
         Assert.Single(mine.Spans);
     }
 
-    private FakeNodeHandler FrozenNodes() => new(async (_, cancellation) =>
+    private FakeNodeHandler FrozenNodes() => new(async (request, cancellation) =>
     {
-        Interlocked.Increment(ref asked);
+        var body = request.Content is null ? "" : await request.Content.ReadAsStringAsync(cancellation);
+        if ($"{request.RequestUri} {body}".Contains(LaterKey, StringComparison.Ordinal))
+        {
+            Interlocked.Increment(ref requestsForLaterKey);
+        }
+
         await (isFrozen ? Task.Delay(Timeout.Infinite, cancellation) : Task.CompletedTask);
         return FakeNodeHandler.Node(new ByteArrayContent([0, 1]));
     });
 
-    private async Task WaitForRecoveryAsync(KevaCache cache)
+    private async Task WaitForRecoveryAsync(KevaCache cache, string key = "a")
     {
         var deadline = Stopwatch.StartNew();
         while (deadline.Elapsed < TimeSpan.FromSeconds(20))
@@ -230,7 +239,7 @@ public sealed class CacheOutageTests
             clock.Advance(TimeSpan.FromSeconds(1));
             try
             {
-                Assert.NotNull(await cache.GetAsync("a"));
+                Assert.NotNull(await cache.GetAsync(key));
                 return;
             }
             catch (KevaException)
